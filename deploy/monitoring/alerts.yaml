@@ -68,7 +68,7 @@ groups:
         annotations:
           summary: "A DDL operation of {{ $labels.job }} keeps failing. The Broadcasts view of the console has its error."
       - alert: ElanusFlushFailing
-        expr: rate(elanus_streamingnode_flush_retry_total[5m]) > 0
+        expr: rate(elanus_streamingnode_flush_retry_total[5m]) > 0 or max without (channel_name) (elanus_wal_backlog_objects) > 4096
         for: 10m
         labels: {severity: critical}
         annotations:

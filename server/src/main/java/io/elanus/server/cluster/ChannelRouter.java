@@ -222,6 +222,11 @@ public final class ChannelRouter implements StreamingService, AutoCloseable {
   }
 
   @Override
+  public CompletableFuture<Done> prepareHandover(CallContext context, PrepareHandover request) {
+    return notRouted("prepareHandover");
+  }
+
+  @Override
   public CompletableFuture<Done> close(CallContext context, CloseChannel request) {
     return notRouted("close");
   }

@@ -30,6 +30,7 @@ import io.elanus.server.transport.PortServer;
 import io.elanus.wire.http.HttpReply;
 import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.NodeService;
+import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.status.WireStatus;
 import java.io.IOException;
 import java.time.Duration;
@@ -120,7 +121,9 @@ public final class ClusterNode extends ServerNode {
                 cluster.sessionTtl()));
     this.process = process;
     process.watchDisks(monitor::failing);
-    NodeStatus status = new ClusterStatus(process, runtime);
+    ReplicaReadiness replicas =
+        new ReplicaReadiness(process.leader().client(QueryCoordService.class), threads);
+    NodeStatus status = new ClusterStatus(process, runtime, replicas);
     Map<Class<?>, Object> services = new HashMap<>(process.services());
     services.put(NodeService.class, newReporter(status, roles, this::internalAddress));
     connector.setLocalServices(process::id, services);
@@ -130,6 +133,9 @@ public final class ClusterNode extends ServerNode {
     monitorDisks(storage, monitor);
     checkStores(storage, id);
     await(process.start(internalAddress), "the cluster");
+    if (roles.contains(Role.QUERY_NODE) && process.leader().hadLeaderWithin(Duration.ZERO)) {
+      replicas.start();
+    }
     if (roles.contains(Role.COORDINATOR)) {
       threads.timers().after(WARMUP_DELAY, threads.blocking("standby"), this::warmUpIfStandby);
     }

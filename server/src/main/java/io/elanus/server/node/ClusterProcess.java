@@ -235,6 +235,11 @@ public final class ClusterProcess implements AutoCloseable {
     failingDisks = failing;
   }
 
+  /// Describes the channels of this process whose WAL is damaged.
+  List<String> walDamage() {
+    return streamingNode == null ? List.of() : streamingNode.damage();
+  }
+
   public FailureDetector detector() {
     return detector;
   }
@@ -288,7 +293,7 @@ public final class ClusterProcess implements AutoCloseable {
   }
 
   /// Returns whether the session is registered and guaranteed not to have expired, and the process
-  /// is not bound by a [pledge][Failsafe].
+  /// is not bound by a [read lease][Failsafe].
   public boolean isAlive() {
     return failsafe.isAlive();
   }

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /// during any outage.
 ///
 /// Thread-safe.
-record ClusterStatus(ClusterProcess process, ServerRuntime runtime) implements NodeStatus {
+record ClusterStatus(ClusterProcess process, ServerRuntime runtime, ReplicaReadiness replicas)
+    implements NodeStatus {
   /// Longer than a handover, which must not take every proxy out of a load balancer.
   private static final Duration LEADER_GRACE = Duration.ofSeconds(2);
 
@@ -51,10 +52,17 @@ record ClusterStatus(ClusterProcess process, ServerRuntime runtime) implements N
   }
 
   @Override
+  public List<String> readinessProblems() {
+    List<String> problems = NodeStatus.super.readinessProblems();
+    return problems.isEmpty() ? replicas.problems() : problems;
+  }
+
+  @Override
   public List<String> storageProblems() {
     List<String> problems = new ArrayList<>(process.detector().problems());
     problems.removeAll(process.detector().readinessProblems());
     problems.addAll(runtime.storageMonitor().problems());
+    problems.addAll(process.walDamage());
     if (!process.isAlive() && process.failsafe().isReady()) {
       problems.add("no valid session in the metadata store; only reads are served");
     }

@@ -125,7 +125,7 @@ final class CoordinatorCandidate implements AutoCloseable {
 
   /// Joins the election as `self`, and starts the coordinator after winning it.
   ///
-  /// @param isAlive delays the start while the process has pledged to change nothing
+  /// @param isAlive delays the start while the process is bound by a read lease
   /// @param onWatching runs once [#hasKept] knows the members, before the candidate can win
   /// @return fails when the leadership is lost or recovery fails, and never completes normally
   CompletableFuture<Void> campaign(

@@ -73,7 +73,8 @@ public record Host(
         storage.objects(),
         guard,
         guard.version(),
-        new ChecksumVerifier(storage.objects()));
+        new ChecksumVerifier(storage.objects()),
+        /* holdsWal= */ storage.hasSlowWal());
   }
 
   StreamingNode newStreamingNode(

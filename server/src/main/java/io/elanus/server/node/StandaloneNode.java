@@ -25,6 +25,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A complete server in one process: the storage backends, all roles and the ports.
@@ -106,7 +107,7 @@ public final class StandaloneNode extends ServerNode {
         runtime.register(new StandaloneRoles(runtime.host(runtime::onFault), storage, settings));
     await(roles);
     startedRoles = roles;
-    NodeStatus status = new Status(roles.coordinator(), runtime);
+    NodeStatus status = new Status(roles.coordinator(), runtime, roles::walDamage);
     NodeReporter reporter =
         newReporter(status, List.of(Role.values()), () -> address() + ":" + port());
     Supplier<CompletableFuture<List<NodeReport>>> reports =
@@ -150,7 +151,8 @@ public final class StandaloneNode extends ServerNode {
     return storage;
   }
 
-  private record Status(Coordinator activeCoordinator, ServerRuntime runtime)
+  private record Status(
+      Coordinator activeCoordinator, ServerRuntime runtime, Supplier<List<String>> walDamage)
       implements NodeStatus {
     @Override
     public NodeId id() {
@@ -159,7 +161,7 @@ public final class StandaloneNode extends ServerNode {
 
     @Override
     public List<String> problems() {
-      return runtime.faults();
+      return Stream.concat(runtime.faults().stream(), walDamage.get().stream()).toList();
     }
 
     @Override

@@ -145,6 +145,10 @@ public final class StandaloneRoles implements AutoCloseable {
     }
   }
 
+  List<String> walDamage() {
+    return streaming.damage();
+  }
+
   private StreamingDeps.Coordinator streamingServices() {
     return new StreamingDeps.Coordinator(
         coordinator.tso(), coordinator.dataCoord(), coordinator.acks(), coordinator.retention());

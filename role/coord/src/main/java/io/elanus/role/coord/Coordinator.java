@@ -16,6 +16,7 @@ import io.elanus.role.coord.broadcast.BroadcastRouter;
 import io.elanus.role.coord.broadcast.Broadcaster;
 import io.elanus.role.coord.broadcast.BroadcasterDeps;
 import io.elanus.role.coord.broadcast.BroadcasterMetrics;
+import io.elanus.role.coord.catalog.ChannelPlacer;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.context.CoordinatorContext;
 import io.elanus.role.coord.context.CoordinatorDeps;
@@ -119,7 +120,12 @@ public final class Coordinator implements AutoCloseable {
     ChannelTerms terms = new ChannelTerms();
     this.tso = new Tso(runtime.threads(), store, terms, deps.leadership(), runtime.metrics());
     this.channels = new ChannelAssigner(deps, store, terms);
-    this.rootCoord = new RootCoord(deps, store, channels.pchannels());
+    this.rootCoord =
+        new RootCoord(
+            deps,
+            store,
+            channels.pchannels(),
+            new ChannelPlacer.Usage(channels::owner, channels::isAvoided));
     AckCallbacks callbacks = new AckCallbacks();
     BroadcasterDeps.Services services =
         new BroadcasterDeps.Services(
@@ -167,13 +173,17 @@ public final class Coordinator implements AutoCloseable {
             rootCoord::invalidateProxyCaches);
     importCoord.attach(
         new ImportLog(broadcaster, router, rootCoord.catalog(), replicator::retainedFrom));
+    registerCallbacks(callbacks);
+    this.catalogService =
+        rootCoord.createService(broadcaster, tso, dataCoord, queryCoord, importCoord, replicator);
+    connectListeners();
+  }
+
+  private void registerCallbacks(AckCallbacks callbacks) {
     replicator.register(callbacks);
     importCoord.register(callbacks);
     rootCoord.register(callbacks, broadcaster.executor(), importCoord);
     callbacks.checkComplete();
-    this.catalogService =
-        rootCoord.createService(broadcaster, tso, dataCoord, queryCoord, importCoord, replicator);
-    connectListeners();
   }
 
   private void connectListeners() {

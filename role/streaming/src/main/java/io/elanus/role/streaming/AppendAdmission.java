@@ -1,5 +1,6 @@
 package io.elanus.role.streaming;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.fs.DiskBudget;
@@ -11,6 +12,7 @@ import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.work.MemoryGate;
+import io.elanus.role.streaming.flush.Flusher;
 import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.role.streaming.pchannel.PChannelSequencer;
 import io.elanus.role.streaming.tail.ChannelTail;
@@ -31,9 +33,18 @@ import org.jspecify.annotations.Nullable;
 /// until there is memory to encode it. Small writes skip the second wait; small deletes and DDL
 /// skip both.
 ///
+/// A caller that cancels its write gets its error at once, and so frees the memory of its request.
+/// If the write is in flight, it still occupies the memory of the WAL until the log has resolved
+/// it.
+///
 /// Thread-safe.
 final class AppendAdmission {
   private static final long SMALL_BYTES = 64 << 10;
+
+  /// The small inserts that may be pending without a permit. While the log is stalled, those that
+  /// their callers have abandoned have no other bound.
+  private static final long MAX_SMALL_PENDING_BYTES = 2 << 20;
+
   private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
   private static final Duration MAX_WAIT = Duration.ofSeconds(60);
 
@@ -42,6 +53,7 @@ final class AppendAdmission {
   private final Reservation smallAppends;
   private final ChannelTail tail;
   private final PChannelSequencer sequencer;
+  private final Flusher flusher;
   private final Threads threads;
   private final Scheduler scheduler;
 
@@ -50,20 +62,43 @@ final class AppendAdmission {
       DiskBudget disk,
       ChannelTail tail,
       PChannelSequencer sequencer,
+      Flusher flusher,
       Threads threads) {
     this.memory = memory;
     this.disk = disk;
     this.smallAppends = memory.budget().pool(MemoryUse.WAL).open("small appends");
     this.tail = tail;
     this.sequencer = sequencer;
+    this.flusher = flusher;
     this.threads = threads;
     this.scheduler = Scheduler.on(threads, Runnable::run);
   }
 
   /// Appends once admitted. Fails with the retriable `RATE_LIMIT` shortly before the deadline, with
-  /// `MEMORY_LIMIT_EXCEEDED` if the append can never fit, and with `DISK_LIMIT_EXCEEDED` if it has
-  /// rows for which the disk has no room. Nothing is written in these cases.
+  /// `MEMORY_LIMIT_EXCEEDED` if the append can never fit, with `DISK_LIMIT_EXCEEDED` if it has rows
+  /// for which the disk has no room, and with `DATA_INTEGRITY` if it has rows or deletes while the
+  /// log is damaged. Nothing is written in these cases.
   CompletableFuture<AppendResponse> append(CallContext context, AppendRequest request) {
+    CompletableFuture<AppendResponse> appended = admit(context, request);
+    if (appended.isDone() || request.messages().getFirst().header().write() == null) {
+      return appended;
+    }
+    CompletableFuture<AppendResponse> response = new CompletableFuture<>();
+    Cancellation.Registration registration =
+        context
+            .cancellation()
+            .onCancel(reason -> {
+              sequencer.dropAbandoned();
+              response.completeExceptionally(reason);
+            });
+    appended.whenComplete((result, failure) -> {
+      registration.close();
+      Futures.complete(response, result, failure);
+    });
+    return response;
+  }
+
+  private CompletableFuture<AppendResponse> admit(CallContext context, AppendRequest request) {
     long bytes = request.messages().stream().mapToLong(WalMessage::heapBytes).sum();
     if (bytes > memory.maxAppendBytes()) {
       return CompletableFuture.failedFuture(
@@ -76,11 +111,14 @@ final class AppendAdmission {
                       MemoryBudget.SETTING)));
     }
     try {
+      checkReadable(request);
       claimDisk(request);
     } catch (DbException e) {
       return CompletableFuture.failedFuture(e);
     }
-    if (bytes <= SMALL_BYTES && !(hasInsert(request) && isBacklogged(request))) {
+    if (bytes <= SMALL_BYTES
+        && !(hasInsert(request)
+            && (smallAppends.bytes() >= MAX_SMALL_PENDING_BYTES || isBacklogged(request)))) {
       smallAppends.force(bytes);
       return sequencer.append(context, request).whenComplete((_, _) -> smallAppends.shrink(bytes));
     }
@@ -107,6 +145,7 @@ final class AppendAdmission {
             .mapToLong(WalMessage::heapBytes)
             .sum();
     try {
+      requests.forEach(this::checkReadable);
       requests.forEach(this::claimDisk);
     } catch (DbException e) {
       return CompletableFuture.failedFuture(e);
@@ -117,6 +156,17 @@ final class AppendAdmission {
         Futures.allOf(requests, request -> sequencer.append(context, request))
             .whenComplete((_, _) -> permit.close())
             .thenApply(_ -> Done.INSTANCE));
+  }
+
+  /// Behind a record that cannot be read, a write could be neither flushed nor replayed.
+  private void checkReadable(AppendRequest request) {
+    DbException damage = flusher.damage();
+    if (damage != null
+        && request.messages().stream()
+            .map(WalMessage::body)
+            .anyMatch(body -> body instanceof Message.Insert || body instanceof Message.Delete)) {
+      throw damage.inContext("the WAL of " + request.vchannel() + " accepts no writes");
+    }
   }
 
   private void claimDisk(AppendRequest request) {

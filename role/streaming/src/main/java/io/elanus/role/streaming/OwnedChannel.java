@@ -5,7 +5,9 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalOpenOptions;
@@ -17,13 +19,16 @@ import io.elanus.role.streaming.recovery.IdempotencyWindow;
 import io.elanus.role.streaming.recovery.LogReplay;
 import io.elanus.role.streaming.recovery.RecoveryStore;
 import io.elanus.role.streaming.recovery.RecoveryStore.Checkpoint;
+import io.elanus.role.streaming.recovery.ReplayHorizon;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.tail.ChannelTail;
 import io.elanus.role.streaming.tail.FollowerCursors;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,7 +40,16 @@ import org.slf4j.LoggerFactory;
 final class OwnedChannel {
   private static final Logger LOG = LoggerFactory.getLogger(OwnedChannel.class);
 
+  /// A replay up to both of these sizes is about as fast as the flush that would avoid it, and that
+  /// would create small segments.
+  private static final long SMALL_REPLAY_BYTES = 16 << 20;
+
+  private static final int SMALL_REPLAY_OBJECTS = 100;
+  private static final Duration FLUSH_POLL_INTERVAL = Duration.ofMillis(100);
+
+  private final Threads threads;
   private final WalLog log;
+  private final ReplayHorizon horizon;
   private final ChannelTail tail;
   private final PChannelSequencer sequencer;
   private final Flusher flusher;
@@ -49,7 +63,8 @@ final class OwnedChannel {
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
   private OwnedChannel(ChannelDeps node, RecoveryStore store, WalLog log, Recovered recovered) {
-    Threads threads = node.threads();
+    this.threads = node.threads();
+    this.horizon = new ReplayHorizon(log);
     ChannelState state = recovered.state();
     this.log = log;
     this.window = recovered.window();
@@ -62,7 +77,7 @@ final class OwnedChannel {
     this.flusher =
         new Flusher(
             new FlusherDeps(
-                new FlusherDeps.Channel(log, tail, store),
+                new FlusherDeps.Channel(log, tail, store, horizon),
                 node.flushServices(),
                 node.config().flush()),
             state,
@@ -70,12 +85,17 @@ final class OwnedChannel {
     this.sequencer =
         new PChannelSequencer(
             new SequencerDeps(
-                new SequencerDeps.Channel(log, state, tail, window),
+                new SequencerDeps.Channel(log, state, tail, window, horizon),
                 node.sequencerServices(),
                 node.config().sequencer()));
     this.admission =
         new AppendAdmission(
-            node.memory(), node.deps().storage().objects().disk(), tail, sequencer, threads);
+            node.memory(),
+            node.deps().storage().objects().disk(),
+            tail,
+            sequencer,
+            flusher,
+            threads);
     this.scanner = new LogScanner(log, sequencer.watch(), node.memory().logReads(), threads);
     this.followers =
         new FollowerCursors(tail, threads, sequencer::ensurePeriodicTicks, sequencer::demandTick);
@@ -168,6 +188,34 @@ final class OwnedChannel {
 
   boolean isFlushing() {
     return flusher.isBusy();
+  }
+
+  @Nullable DbException damage() {
+    return flusher.damage();
+  }
+
+  /// Flushes what the channel has received so far, unless there is little to replay. The future
+  /// completes when that is done, or at `deadline`.
+  CompletableFuture<?> flushBacklog(Deadline deadline) {
+    return sequencer
+        .replayBytes()
+        .thenCompose(bytes ->
+            bytes <= SMALL_REPLAY_BYTES && flusher.backlogObjects() <= SMALL_REPLAY_OBJECTS
+                ? CompletableFuture.completedFuture(true)
+                : flushBefore(tail.end().next(), deadline));
+  }
+
+  private CompletableFuture<Boolean> flushBefore(MessageId end, Deadline deadline) {
+    horizon.advanceTo(end);
+    return Scheduler.on(threads, Runnable::run)
+        .poll(
+            FLUSH_POLL_INTERVAL,
+            () -> {
+              sequencer.sealDueSegments();
+              flusher.runRound();
+              return !end.isAfter(flusher.retentionPosition());
+            },
+            () -> closing.get() || damage() != null || deadline.hasPassed(threads.clock()));
   }
 
   AppendAdmission admission() {

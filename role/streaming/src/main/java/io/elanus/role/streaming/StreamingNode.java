@@ -83,6 +83,18 @@ public final class StreamingNode implements StreamingService, WalTail, TailServi
     }
   }
 
+  /// Describes the channels whose WAL is damaged, and which therefore reject writes.
+  public List<String> damage() {
+    List<String> problems = new ArrayList<>();
+    serving.forEach((pchannel, channel) -> {
+      DbException damage = channel.damage();
+      if (damage != null) {
+        problems.add(pchannel + " rejects writes: " + damage.getMessage());
+      }
+    });
+    return problems;
+  }
+
   // ---- StreamingService
 
   @Override
@@ -204,6 +216,12 @@ public final class StreamingNode implements StreamingService, WalTail, TailServi
   }
 
   @Override
+  public CompletableFuture<Done> prepareHandover(CallContext context, PrepareHandover request) {
+    return Futures.call(() ->
+        require(request.pchannel()).flushBacklog(context.deadline()).thenApply(_ -> Done.INSTANCE));
+  }
+
+  @Override
   public CompletableFuture<Done> close(CallContext context, CloseChannel request) {
     Slot slot;
     synchronized (lock) {
@@ -239,7 +257,8 @@ public final class StreamingNode implements StreamingService, WalTail, TailServi
                 channel.sequencer().lastTick(),
                 channel.sequencer().vchannelCount(),
                 channel.sequencer().appendedBytes(),
-                channel.isFlushing())));
+                channel.isFlushing(),
+                /* damaged= */ channel.damage() != null)));
     return new OpenChannels(open);
   }
 

@@ -8,10 +8,13 @@ import static io.elanus.role.streaming.StreamingHarness.CONTEXT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.id.MessageId;
+import io.elanus.base.time.Deadline;
 import io.elanus.role.streaming.recovery.RecoveryStore;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.message.WriteHeader;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
+import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.StreamingService.AppendResult;
 import io.elanus.wire.service.StreamingService.CloseChannel;
@@ -19,6 +22,7 @@ import io.elanus.wire.service.StreamingService.FindOpenChannels;
 import io.elanus.wire.service.StreamingService.OpenChannel;
 import io.elanus.wire.service.StreamingService.ServedChannel;
 import io.elanus.wire.service.WalTail;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -66,6 +70,60 @@ final class HandoverTest {
     harness.crash();
     assertThat(harness.appendOne(write)).isEqualTo(result);
     assertThat(harness.readAll(1).insertedKeys()).containsExactly(1L);
+  }
+
+  private void prepareHandover() {
+    CallContext context =
+        CONTEXT.withDeadline(Deadline.after(harness.threads.clock(), Duration.ofSeconds(10)));
+    harness.threads.await(
+        harness.node.prepareHandover(context, new StreamingService.PrepareHandover(PCHANNEL)),
+        Duration.ofSeconds(11));
+  }
+
+  @Test
+  void largeBacklogIsFlushedBeforeAPlannedMove() {
+    harness.open().createCollection(1);
+    harness.createCollection(2);
+    harness.appendOne(StreamingFixtures.delete(2, 7));
+    MessageId last = MessageId.NONE;
+    for (int i = 0; i < 8; i++) {
+      last = harness.appendOne(insert(1, i * 100_000L, 100_000)).id();
+    }
+
+    prepareHandover();
+
+    assertThat(harness.coord.segments).hasSize(1);
+    assertThat(harness.coord.deltas).hasSize(1);
+    for (int collection = 1; collection <= 2; collection++) {
+      assertThat(harness.coord.checkpoint(StreamingFixtures.vchannel(collection)).position())
+          .isGreaterThan(last);
+    }
+  }
+
+  @Test
+  void smallBacklogCreatesNoSegment() {
+    harness.open().createCollection(1);
+    harness.appendOne(insert(1, 1, 1000));
+
+    prepareHandover();
+    harness.threads.advance(Duration.ofSeconds(30));
+
+    assertThat(harness.coord.segments).isEmpty();
+  }
+
+  @Test
+  void whatLiesBeforeTheHorizonIsFlushedWithoutAMove() {
+    harness.open().createCollection(1);
+    harness.createCollection(2);
+    harness.appendOne(insert(1, 1, 1));
+    harness.log.horizon = harness.appendOne(StreamingFixtures.delete(1, 7)).id().next();
+    harness.appendOne(insert(2, 1, 1));
+
+    harness.threads.advance(Duration.ofSeconds(61));
+
+    assertThat(harness.coord.segments).hasSize(1);
+    assertThat(harness.coord.checkpoint(StreamingFixtures.vchannel(1)).position())
+        .isGreaterThanOrEqualTo(harness.log.horizon);
   }
 
   @Test

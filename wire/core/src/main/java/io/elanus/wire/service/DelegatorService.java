@@ -205,7 +205,9 @@ public interface DelegatorService {
   record WaitingReads(int count, HybridTs highestGuarantee) {}
 
   /// The partitions that a delegator serves, as those of `load`, and the QueryNodes that it reads.
-  record Serving(LoadMeta load, List<NodeId> nodes) {}
+  ///
+  /// @param catchingUp whether it is still replaying the WAL, during which it answers no read
+  record Serving(LoadMeta load, List<NodeId> nodes, boolean catchingUp) {}
 
   /// The number of `rows` and the `memoryBytes` of a growing `segment`.
   record GrowingStatus(SegmentId segment, long rows, long memoryBytes) {}

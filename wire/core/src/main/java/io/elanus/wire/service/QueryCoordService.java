@@ -75,7 +75,9 @@ public interface QueryCoordService {
   record UnservedShard(CollectionId collectionId, VChannel vchannel, String reason) {}
 
   /// The first `shards` that cannot be read, in collection order, and their `total` number.
-  record UnservedShards(List<UnservedShard> shards, int total) {}
+  ///
+  /// @param underReplicated the number of further shards, of which only some replicas can be read
+  record UnservedShards(List<UnservedShard> shards, int total, int underReplicated) {}
 
   /// Requests the load state of `partitions`, or of all of `collectionId` if the list is empty.
   record FindLoad(CollectionId collectionId, List<PartitionId> partitions) {}

@@ -29,6 +29,12 @@ public interface StreamingService {
   ///   term is stale.
   CompletableFuture<ChannelOpened> open(CallContext context, OpenChannel request);
 
+  /// Flushes a PChannel that is about to move, so that its next owner has little to replay. The
+  /// channel is served meanwhile. Idempotent.
+  ///
+  /// @return completes when the flush is done or unnecessary, and at the latest by the deadline
+  CompletableFuture<Done> prepareHandover(CallContext context, PrepareHandover request);
+
   /// Gives up a PChannel: rejects new appends, completes those in flight and persists a checkpoint.
   /// Does nothing to a channel that is open under a higher term. Idempotent.
   ///
@@ -193,12 +199,14 @@ public interface StreamingService {
   /// @param appendedBytes the bytes appended since it was opened
   /// @param flushing whether a flush or its checkpoint is running or due; null from a node of an
   ///   earlier version, which does not report that
+  /// @param damaged whether it rejects writes because a record of its log cannot be read
   record ServedChannel(
       OpenChannel channel,
       HybridTs lastTick,
       int vchannels,
       long appendedBytes,
-      @Nullable Boolean flushing) {}
+      @Nullable Boolean flushing,
+      boolean damaged) {}
 
   /// All `channels` that a node serves.
   record OpenChannels(List<ServedChannel> channels) {
@@ -206,6 +214,9 @@ public interface StreamingService {
       channels = List.copyOf(channels);
     }
   }
+
+  /// Announces that `pchannel` will be closed for a planned move.
+  record PrepareHandover(PChannel pchannel) {}
 
   /// Revokes the assignments of `pchannel` up to and including `term`.
   record CloseChannel(PChannel pchannel, long term) {}

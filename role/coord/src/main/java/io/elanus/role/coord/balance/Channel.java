@@ -19,6 +19,8 @@ final class Channel {
   /// The time constant of the moving averages of the load.
   private static final double SMOOTHING_NANOS = (double) Duration.ofSeconds(10).toNanos();
 
+  private static final double BUSY_BYTES_PER_SECOND = 8 << 20;
+
   enum State {
     /// The owner under the previous coordinator has not been asked whether it serves the channel.
     UNINITIALIZED,
@@ -30,6 +32,8 @@ final class Channel {
     OPENING,
     /// The owner serves the channel.
     ASSIGNED,
+    /// The owner still serves the channel, and flushes it for a planned move.
+    FLUSHING,
     /// The owner has yet to confirm that it no longer serves the channel.
     RELEASING;
 
@@ -38,7 +42,8 @@ final class Channel {
         case UNINITIALIZED, OPENING -> next == ASSIGNED || next == RELEASING || next == UNAVAILABLE;
         case UNAVAILABLE -> next == PERSISTING;
         case PERSISTING -> next == OPENING;
-        case ASSIGNED -> next == RELEASING || next == UNAVAILABLE;
+        case ASSIGNED -> next == FLUSHING || next == RELEASING || next == UNAVAILABLE;
+        case FLUSHING -> next == RELEASING || next == UNAVAILABLE;
         case RELEASING -> next == UNAVAILABLE;
       };
     }
@@ -87,6 +92,10 @@ final class Channel {
   /// Returns the moving average of the VChannel count.
   double vchannels() {
     return vchannels;
+  }
+
+  boolean isBusy() {
+    return bytesPerSecond >= BUSY_BYTES_PER_SECOND;
   }
 
   OpenChannel openRequest() {

@@ -8,6 +8,8 @@ import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.loop.Scheduler;
+import io.elanus.base.time.Clock;
+import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.meta.KeyValue;
@@ -27,6 +29,7 @@ import io.elanus.wire.service.StreamingService.CloseChannel;
 import io.elanus.wire.service.StreamingService.FindOpenChannels;
 import io.elanus.wire.service.StreamingService.OpenChannel;
 import io.elanus.wire.service.StreamingService.OpenChannels;
+import io.elanus.wire.service.StreamingService.PrepareHandover;
 import io.elanus.wire.service.StreamingService.ServedChannel;
 import io.elanus.wire.status.WireStatus;
 import java.time.Duration;
@@ -36,6 +39,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -58,6 +62,8 @@ import org.slf4j.LoggerFactory;
 /// | PERSISTING | OPENING | they are durable |
 /// | OPENING | ASSIGNED | the owner confirms that the WAL is open |
 /// | UNINITIALIZED | ASSIGNED | the stored owner serves the channel, or is live but silent |
+/// | ASSIGNED | FLUSHING | a move is planned |
+/// | FLUSHING | RELEASING | the owner has flushed its backlog, or has failed to in time |
 /// | UNINITIALIZED, OPENING, ASSIGNED | RELEASING | the owner cannot or should not serve it |
 /// | RELEASING | UNAVAILABLE | the owner confirms that it has closed the channel |
 /// | all but PERSISTING | UNAVAILABLE | the owner's session has ended |
@@ -66,11 +72,15 @@ import org.slf4j.LoggerFactory;
 /// owner therefore gets no more time ticks by the time the new owner can write.
 ///
 /// Thread-safe: state is confined to the `coord/balance` event loop; other threads read only
-/// `owners` and `ready`.
+/// `owners`, `avoided` and `ready`.
 public final class ChannelAssigner implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ChannelAssigner.class);
   private static final int MAILBOX_CAPACITY = 65_536;
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(60);
+
+  /// The limit for one move, and for all moves of a stopping node, whose drain must not run out.
+  private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(10);
+
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
   /// How long adoption and [#views] wait for a node to report its channels.
@@ -102,8 +112,10 @@ public final class ChannelAssigner implements AutoCloseable {
   private final List<PChannel> pchannels = new ArrayList<>();
   private final TreeMap<PChannel, Channel> channels = new TreeMap<>();
   private final ConcurrentSkipListMap<PChannel, NodeId> owners = new ConcurrentSkipListMap<>();
+  private final Set<PChannel> avoided = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean reconcileQueued = new AtomicBoolean();
   private final List<Timers.Cancellable> timers = new ArrayList<>();
+  private final Map<NodeId, Deadline> drainFlushEnds = new HashMap<>();
   private boolean ownersDirty;
   private volatile CompletableFuture<Void> ready = new CompletableFuture<>();
   private volatile boolean closed;
@@ -172,6 +184,12 @@ public final class ChannelAssigner implements AutoCloseable {
   /// owner other than by a handover, later calls return a new, incomplete future.
   public CompletableFuture<Void> whenReady() {
     return ready;
+  }
+
+  /// Returns whether `pchannel` is damaged or receives so much data that new shards should avoid
+  /// it.
+  public boolean isAvoided(PChannel pchannel) {
+    return avoided.contains(pchannel);
   }
 
   /// Returns the node that serves `pchannel`, or null while it is changing owners.
@@ -259,6 +277,7 @@ public final class ChannelAssigner implements AutoCloseable {
   /// Hands over the channels of each stopping node, a few at a time and those with the fewest
   /// VChannels first.
   private void drain() {
+    drainFlushEnds.keySet().removeIf(node -> !nodes.isLive(node));
     Map<NodeId, Integer> moving = new HashMap<>();
     List<Channel> waiting = new ArrayList<>();
     for (Channel channel : channels.values()) {
@@ -290,7 +309,7 @@ public final class ChannelAssigner implements AutoCloseable {
         log.atInfo().addKeyValue("channels", channels.size()).log("all channels are assigned");
         ready.complete(null);
       }
-    } else if (owners.remove(channel.pchannel) == null) {
+    } else if (next == State.FLUSHING || owners.remove(channel.pchannel) == null) {
       return;
     } else if (channel.source == null) {
       markUnready();
@@ -342,6 +361,11 @@ public final class ChannelAssigner implements AutoCloseable {
         return;
       }
       channel.record(report, runtime.threads().clock().nanoTime());
+      if (channel.isBusy() || report.damaged()) {
+        avoided.add(channel.pchannel);
+      } else {
+        avoided.remove(channel.pchannel);
+      }
       if (state == State.UNINITIALIZED) {
         transition(channel, State.ASSIGNED);
       }
@@ -468,7 +492,32 @@ public final class ChannelAssigner implements AutoCloseable {
   /// Starts a planned move. It is brief, so new DDL does not wait for it.
   private void handOver(Channel channel) {
     channel.source = channel.owner();
-    release(channel);
+    Clock clock = runtime.threads().clock();
+    Deadline own = Deadline.after(clock, FLUSH_TIMEOUT);
+    Deadline end =
+        nodes.isStopping(channel.owner())
+            ? drainFlushEnds.computeIfAbsent(channel.owner(), _ -> own)
+            : own;
+    if (end.hasPassed(clock)) {
+      release(channel);
+      return;
+    }
+    transition(channel, State.FLUSHING);
+    long version = channel.version();
+    PrepareHandover request = new PrepareHandover(channel.pchannel);
+    // After a failure, as with a node of an earlier release, the next owner only replays more.
+    nodes
+        .call(
+            channel.owner(),
+            end.remaining(clock),
+            (client, context) -> client.prepareHandover(context, request))
+        .whenCompleteAsync(
+            (_, _) -> {
+              if (isCurrent(channel, version)) {
+                release(channel);
+              }
+            },
+            onLoop);
   }
 
   /// Asks the owner to close the channel, until it confirms or its session ends. Even an owner that

@@ -1,23 +1,46 @@
 package io.elanus.role.coord.catalog;
 
+import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
 import io.elanus.wire.meta.CollectionMeta;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /// Places new VChannels on the PChannels that carry the fewest VChannels, counting those of
 /// in-flight creations.
 ///
+/// A WAL in the object store is different: the PChannels of a node share a budget of uploads, and
+/// each upload carries the writes of only one. There, new VChannels therefore fill one PChannel per
+/// node before they use another.
+///
 /// Confined to the broadcaster's event loop.
 public final class ChannelPlacer {
+  /// A PChannel moves only as a whole, so it must not take more than a new node could relieve it
+  /// of.
+  private static final int MAX_SHARED = 32;
+
+  /// The PChannels' current owners and load.
+  ///
+  /// @param owner returns null for a PChannel that is changing owners
+  /// @param isAvoided whether a PChannel is busy or damaged
+  public record Usage(Function<PChannel, @Nullable NodeId> owner, Predicate<PChannel> isAvoided) {}
+
   private final Map<PChannel, Integer> counts = new LinkedHashMap<>();
+  private final @Nullable Usage sharing;
 
   /// Creates a placer. The order of `pchannels` breaks ties.
-  public ChannelPlacer(List<PChannel> pchannels) {
+  ///
+  /// @param sharing null unless VChannels should share PChannels
+  public ChannelPlacer(List<PChannel> pchannels, @Nullable Usage sharing) {
+    this.sharing = sharing;
     pchannels.forEach(pchannel -> counts.put(pchannel, 0));
   }
 
@@ -39,6 +62,12 @@ public final class ChannelPlacer {
   public List<PChannel> reserve(int shards) {
     List<PChannel> order = new ArrayList<>(counts.keySet());
     order.sort(Comparator.comparing(counts::get)); // Stable, so ties keep the index order.
+    if (sharing != null) {
+      List<PChannel> shared = sharedChannels(sharing);
+      order.sort(Comparator.comparing(sharing.isAvoided::test));
+      order.removeAll(shared);
+      order.addAll(0, shared);
+    }
     List<PChannel> chosen = new ArrayList<>(shards);
     for (int shard = 0; shard < shards; shard++) {
       PChannel pchannel = order.get(shard % order.size());
@@ -46,6 +75,30 @@ public final class ChannelPlacer {
       counts.merge(pchannel, 1, Integer::sum);
     }
     return chosen;
+  }
+
+  /// Returns the fullest PChannel with room of each node, starting with the node that has the
+  /// fewest VChannels.
+  private List<PChannel> sharedChannels(Usage usage) {
+    Map<NodeId, Integer> totals = new HashMap<>();
+    Map<NodeId, PChannel> fullest = new LinkedHashMap<>();
+    counts.forEach((pchannel, count) -> {
+      NodeId node = usage.owner.apply(pchannel);
+      if (node != null) {
+        totals.merge(node, count, Integer::sum);
+        if (count < MAX_SHARED && !usage.isAvoided.test(pchannel)) {
+          // The later one wins a tie, because the first PChannel also carries the control channel.
+          fullest.merge(
+              node,
+              pchannel,
+              (best, other) -> count >= counts.getOrDefault(best, 0) ? other : best);
+        }
+      }
+    });
+    return fullest.keySet().stream()
+        .sorted(Comparator.comparing(totals::get))
+        .map(fullest::get)
+        .toList();
   }
 
   /// Releases a reservation, whether or not the collection was created.

@@ -60,13 +60,17 @@ public final class RootCoord {
   /// Creates an instance with an empty catalog.
   ///
   /// @param pchannels all PChannels in index order; the first carries the control channel
-  public RootCoord(CoordinatorDeps deps, FencedStore store, List<PChannel> pchannels) {
+  public RootCoord(
+      CoordinatorDeps deps,
+      FencedStore store,
+      List<PChannel> pchannels,
+      ChannelPlacer.Usage usage) {
     this.deps = deps;
     this.store = store;
     this.pchannels = List.copyOf(pchannels);
     store.budget().attach(catalog);
     this.groups = new ResourceGroupManager(catalog, deps.nodes().queryNodes(), store);
-    this.placer = new ChannelPlacer(pchannels);
+    this.placer = new ChannelPlacer(pchannels, deps.stores().holdsWal() ? usage : null);
     this.defaults = new RbacDefaults(deps.config(), this::newRootUser);
   }
 

@@ -272,8 +272,9 @@ final class DelegatorSession {
         });
   }
 
+  /// A delegator that is catching up gets no reads, and does not allow another replica to move.
   private void inherit(DelegatorService.Serving serving) {
-    inherited = true;
+    inherited = !serving.catchingUp();
     unconfirmed = PlannedView.ofPartitions(serving.load());
     viewNodes = new TreeSet<>(serving.nodes());
   }

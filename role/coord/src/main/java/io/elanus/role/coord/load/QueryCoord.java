@@ -590,6 +590,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     return serve(() -> {
       List<UnservedShard> found = new ArrayList<>();
       int total = 0;
+      int underReplicated = 0;
       // A load with an unserved shard is never settled.
       for (CollectionId id : loadContext.unsettled) {
         CollectionLoad load = loads.get(id);
@@ -600,12 +601,13 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
           continue;
         }
         for (ShardLoad shard : load.shards()) {
+          underReplicated += shard.isUnderReplicated() ? 1 : 0;
           if (!shard.isServiceable() && total++ < request.limit()) {
             found.add(new UnservedShard(id, shard.vchannel(), load.whyUnserved(shard)));
           }
         }
       }
-      return CompletableFuture.completedFuture(new UnservedShards(found, total));
+      return CompletableFuture.completedFuture(new UnservedShards(found, total, underReplicated));
     });
   }
 }

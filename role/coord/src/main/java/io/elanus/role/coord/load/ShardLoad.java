@@ -144,6 +144,12 @@ final class ShardLoad {
     return replicas.stream().anyMatch(ShardReplica::isServiceable);
   }
 
+  /// Returns whether a replica serves while another is being loaded or is catching up.
+  boolean isUnderReplicated() {
+    return isServiceable()
+        && replicas.stream().anyMatch(replica -> replica.isWanted() && !replica.isServiceable());
+  }
+
   boolean isServedByWantedReplica() {
     return replicas.stream().anyMatch(replica -> replica.isWanted() && replica.isServiceable());
   }

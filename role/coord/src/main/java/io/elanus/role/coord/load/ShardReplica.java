@@ -152,7 +152,7 @@ final class ShardReplica implements QueryViewPlanner.Availability {
 
   /// Returns whether to stop the delegator, so that it starts on another node. The replica serves
   /// no reads in between. One that does therefore moves only if nothing defers the next watch, and
-  /// while another replica serves unless none is about to.
+  /// while another replica serves, unless the load has no other.
   private boolean shouldMove() {
     if (!isWanted() || session.isInherited() || !session.mayServeOutside(wantedHost())) {
       return false;
@@ -164,11 +164,7 @@ final class ShardReplica implements QueryViewPlanner.Availability {
         shard.replicas().stream().filter(other -> other != this && other.isWanted()).toList();
     NodeId host = session.followerNode();
     boolean isUrgent = host != null && (wantedHost() == null || !placement.nodes().contains(host));
-    boolean isAlone =
-        others.isEmpty()
-            || shard.loader().failureReason() != null
-            || others.stream().allMatch(other -> other.session.isFollowerFailing());
-    return ((isUrgent && isAlone) || others.stream().anyMatch(ShardReplica::isServiceable))
+    return ((isUrgent && others.isEmpty()) || others.stream().anyMatch(ShardReplica::isServiceable))
         && shard.channelOwner() != null
         && !context.isBeingAltered.test(load.id())
         && !shard.awaitsImport()

@@ -94,6 +94,7 @@ class ChannelAssignerTest {
     final Map<PChannel, Long> served = new TreeMap<>();
     final List<Runnable> queued = new ArrayList<>();
     boolean frozen;
+    CompletableFuture<Done> flushed = CompletableFuture.completedFuture(Done.INSTANCE);
     boolean reachesWal = true;
 
     private <T> CompletableFuture<T> respond(boolean needsWal, Supplier<T> call) {
@@ -135,6 +136,11 @@ class ChannelAssignerTest {
     }
 
     @Override
+    public CompletableFuture<Done> prepareHandover(CallContext context, PrepareHandover request) {
+      return flushed;
+    }
+
+    @Override
     public CompletableFuture<Done> close(CallContext context, CloseChannel request) {
       return respond(
           /* needsWal= */ false,
@@ -161,7 +167,8 @@ class ChannelAssignerTest {
                   HybridTs.ZERO,
                   /* vchannels= */ 1,
                   seconds * bytesPerSecond.getOrDefault(pchannel, 0L),
-                  /* flushing= */ false)));
+                  /* flushing= */ false,
+                  /* damaged= */ false)));
       return new OpenChannels(channels);
     }
 
@@ -221,7 +228,8 @@ class ChannelAssignerTest {
                     new MemoryObjectStore(),
                     MetadataGuard.NONE,
                     ClusterVersionStore.LATEST,
-                    ObjectVerifier.NONE),
+                    ObjectVerifier.NONE,
+                    /* holdsWal= */ false),
                 new CoordinatorDeps.Nodes(
                     members,
                     new FakeServiceRegistry<>(),
@@ -268,6 +276,23 @@ class ChannelAssignerTest {
     meta.release();
     threads.advance(BALANCE_WAIT);
     assertThat(first.served).hasSize(8);
+  }
+
+  @Test
+  void ownerServesWhileItFlushesForAMoveThatProceedsEvenIfThatFails() {
+    Node first = join();
+    ChannelAssigner assigner = start();
+    first.flushed = new CompletableFuture<>();
+    Node second = join();
+    registry.stop(first.id);
+
+    threads.advance(Duration.ofSeconds(3));
+    assertThat(assigner.pchannels()).allMatch(each -> first.id.equals(assigner.owner(each)));
+    assertThat(first.served).hasSize(16);
+
+    first.flushed.completeExceptionally(DbException.of(ErrorCode.UNIMPLEMENTED));
+    threads.advance(Duration.ofSeconds(3));
+    assertThat(second.served).hasSize(16);
   }
 
   @Test

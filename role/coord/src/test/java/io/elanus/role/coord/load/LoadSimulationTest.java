@@ -699,7 +699,8 @@ class LoadSimulationTest {
                     Seeds.oneIn(rng, 4),
                     new Serving(
                         shard.load(),
-                        shard.view().segments().stream().map(ViewSegment::node).toList()),
+                        shard.view().segments().stream().map(ViewSegment::node).toList(),
+                        /* catchingUp= */ false),
                     /* waiting= */ null,
                     /* idleMs= */ 0));
       }

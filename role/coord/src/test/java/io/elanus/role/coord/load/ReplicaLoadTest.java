@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.IntSupplier;
 import org.junit.jupiter.api.Test;
 
 /// Tests replicas: their nodes and delegators, the loss and draining of nodes, coordinator
@@ -266,6 +267,40 @@ class ReplicaLoadTest {
     assertThat(fixture.delegator.shardsOf(0)).isEmpty();
     assertThat(a.loaded).isEmpty();
     assertThat(state()).isEqualTo(LoadState.LOADED);
+  }
+
+  @Test
+  void shardsAreUnderReplicatedUntilEveryReplicaServes() {
+    IntSupplier underReplicated =
+        () ->
+            fixture
+                .await(fixture.queryCoord.unservedShards(CONTEXT, new FindUnservedShards(0)))
+                .underReplicated();
+    load(2, List.of(List.of(A), List.of(B)));
+    assertThat(underReplicated.getAsInt()).isZero();
+
+    FakeQueryNode c = fixture.addQueryNode(C.value());
+    c.autoComplete = false;
+    fixture.queryNodes.remove(B);
+    reassign(List.of(List.of(A), List.of(C)));
+    assertThat(underReplicated.getAsInt()).isOne();
+
+    finishLoads(c);
+    assertThat(underReplicated.getAsInt()).isZero();
+  }
+
+  @Test
+  void nextCoordinatorRoutesReadsPastAReplicaThatIsCatchingUp() {
+    load(2, List.of(List.of(A), List.of(B)));
+    fixture.delegator.catchingUp.add(1);
+
+    fixture.restart();
+    fixture.threads.advance(Duration.ofSeconds(2));
+
+    assertThat(fixture.shards().replicas())
+        .map(replica -> replica.shards().size())
+        .containsExactly(2, 0);
+    assertThat(unserved()).isEmpty();
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.elanus.role.query.delegator;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.Invariant;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
@@ -30,6 +31,16 @@ import org.jspecify.annotations.Nullable;
 /// One fetch is always waiting for messages. Time advances through watermarks, which are requested
 /// on demand, and periodically by the [WatermarkPoller].
 ///
+/// For example, a follower has passed position 40 and time tick 100:
+///
+/// | Event | State | Delivered |
+/// | --- | --- | --- |
+/// | A watermark: tick 120, last message at 45 | `FETCHING` | Nothing, because message 45 is missing |
+/// | The channel moves, and the fetch fails | `BACKING_OFF` | |
+/// | The fetch is repeated with the new owner | `FETCHING` | |
+/// | It returns message 45 of tick 110, while the delegator is paused | `FETCHED` | |
+/// | The delegator resumes | `FETCHING` | Message 45, and tick 120 from the watermark |
+///
 /// Thread-safe: the state is confined to the delegator's event loop.
 final class FollowerTail implements WalTail, WalTail.Subscription {
   /// How long polls and retries are more frequent after a read.
@@ -46,6 +57,22 @@ final class FollowerTail implements WalTail, WalTail.Subscription {
 
   /// The usual size of a response that the owner reads from the log.
   private static final long CHUNK_BYTES = 1 << 20;
+
+  /// The states of the fetches, which cancellation ends.
+  private enum State {
+    /// There is no subscription yet.
+    NEW,
+    /// A fetch is waiting for memory or for its response.
+    FETCHING,
+    /// A response waits for the paused delegator, and the next fetch waits for that.
+    FETCHED,
+    /// The last fetch has failed, and is about to be repeated.
+    BACKING_OFF;
+
+    boolean canTransitionTo(State next) {
+      return this == FETCHING ? next == FETCHED || next == BACKING_OFF : next == FETCHING;
+    }
+  }
 
   /// No write that was acknowledged before `askedNanos` has a higher time tick than `tick`.
   private record Acknowledged(HybridTs tick, long askedNanos) {}
@@ -76,7 +103,9 @@ final class FollowerTail implements WalTail, WalTail.Subscription {
   private MessageId position = MessageId.NONE;
   private HybridTs delivered = HybridTs.ZERO;
 
-  /// A response that has not been delivered. The next fetch waits for that.
+  private State state = State.NEW;
+
+  /// The response in the state `FETCHED`, and otherwise null.
   private @Nullable TailBatch fetched;
 
   /// Releases the permit of the latest fetch of the replay.
@@ -133,8 +162,23 @@ final class FollowerTail implements WalTail, WalTail.Subscription {
     }
   }
 
+  private void transitionTo(State next) {
+    Invariant.check(
+        state.canTransitionTo(next),
+        "the follower of %s cannot go from %s to %s",
+        vchannel,
+        state,
+        next);
+    Invariant.check(
+        (fetched != null) == (next == State.FETCHED),
+        "the follower of %s would lose or lack a response",
+        vchannel);
+    state = next;
+  }
+
   /// A node that starts many followers must not receive a chunk for each of them at once.
   private void fetch(int timeouts) {
+    transitionTo(State.FETCHING);
     if (position.isAfter(first.lastMessage())) {
       send(timeouts);
       return;
@@ -154,20 +198,34 @@ final class FollowerTail implements WalTail, WalTail.Subscription {
     Duration timeout =
         TailService.MAX_FETCH_WAIT.multipliedBy(Math.min(2 + timeouts, MAX_TIMEOUT_FACTOR));
     CallContext context = new CallContext(Deadline.after(clock, timeout), "follow");
-    return owner
+    CompletableFuture<Void> handled = new CompletableFuture<>();
+    // Not a stage of the future, which would swallow the violation of an invariant.
+    owner
         .fetch(context, new FetchTail(vchannel, id, position))
-        .whenCompleteAsync(
-            (batch, failure) -> {
+        .whenComplete((batch, failure) ->
+            post(() -> {
               if (failure == null) {
-                fetched = batch;
-                stallLimit = null;
-                isStalled = false;
-                deliver();
+                onFetched(batch);
               } else {
                 onFetchFailed(Futures.errorOf(failure), timeouts);
               }
-            },
-            this::post);
+              handled.complete(null);
+            }));
+    return handled;
+  }
+
+  private void onFetched(TailBatch batch) {
+    Invariant.check(
+        !position.isAfter(batch.position()),
+        "the WAL of %s went back from %s to %s",
+        vchannel,
+        position,
+        batch.position());
+    fetched = batch;
+    transitionTo(State.FETCHED);
+    stallLimit = null;
+    isStalled = false;
+    deliver();
   }
 
   private void onFetchFailed(DbException error, int timeouts) {
@@ -180,6 +238,7 @@ final class FollowerTail implements WalTail, WalTail.Subscription {
                   .inContext("cannot follow the WAL: " + error.getMessage()));
       return;
     }
+    transitionTo(State.BACKING_OFF);
     int inARow = error.code() == ErrorCode.DEADLINE_EXCEEDED ? timeouts + 1 : 0;
     threads
         .timers()
@@ -193,7 +252,7 @@ final class FollowerTail implements WalTail, WalTail.Subscription {
     TailBatch batch =
         Objects.requireNonNullElse(fetched, new TailBatch(List.of(), delivered, position));
     position = batch.position();
-    if (fetched != null) {
+    if (state == State.FETCHED) {
       fetched = null;
       fetch(/* timeouts= */ 0);
     }

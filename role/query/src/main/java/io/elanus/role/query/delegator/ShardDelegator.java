@@ -720,7 +720,10 @@ final class ShardDelegator implements WalTail.Listener {
           current.version(),
           status,
           !(isFollower() && status.isEmpty()) && deps.isUnderMemoryPressure(status),
-          new Serving(current.schema().load(), List.copyOf(current.remote().copies().keySet())),
+          new Serving(
+              current.schema().load(),
+              List.copyOf(current.remote().copies().keySet()),
+              /* catchingUp= */ !caughtUp.isDone()),
           waiters.summary(),
           idleMs());
     } finally {

@@ -48,6 +48,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -117,6 +118,27 @@ class DelegatorsTest {
     shard.tail.demandTick(TestShard.VCHANNEL, written.plus(1));
     threads.pump();
     assertThat(watched).isCompleted();
+  }
+
+  @Test
+  void reportsThatItServesOnlyOnceItHasCaughtUp() {
+    Supplier<DelegatorService.ShardStatus> status =
+        () ->
+            threads.await(
+                shard.delegators.status(
+                    CallContext.background("status"),
+                    new DelegatorService.FindShardStatus(TestShard.VCHANNEL)));
+    shard.tail.holdTicks(true);
+    HybridTs written = shard.insert(1, new Row(1, 1, 0));
+    shard.watch(new MessageId(0));
+    threads.pump();
+    assertThat(status.get().serving().catchingUp()).isTrue();
+
+    shard.tail.holdTicks(false);
+    shard.tail.demandTick(TestShard.VCHANNEL, written.plus(1));
+    threads.pump();
+
+    assertThat(status.get().serving().catchingUp()).isFalse();
   }
 
   @Test

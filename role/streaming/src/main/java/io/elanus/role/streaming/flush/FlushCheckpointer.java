@@ -130,14 +130,18 @@ final class FlushCheckpointer {
     return save(selected);
   }
 
-  /// Runs a periodic round. It saves the flush points that are due or awaited, and a share of the
-  /// others, oldest first. Those move only because the log or time advances, and saving them all
-  /// would cost a write per idle collection and round.
-  CompletableFuture<?> saveRound() {
+  /// Runs a periodic round. It saves the flush points that are due, awaited or before `horizon`,
+  /// and a share of the others, oldest first. Those move only because the log or time advances, and
+  /// saving them all would cost a write per idle collection and round.
+  CompletableFuture<?> saveRound(MessageId horizon) {
     List<ShardFlushState> selected = new ArrayList<>();
     List<ShardFlushState> idle = new ArrayList<>();
     for (ShardFlushState shard : shards.values()) {
-      (due.contains(shard.vchannel()) || shard.isCheckpointAwaited() ? selected : idle).add(shard);
+      boolean isDue =
+          due.contains(shard.vchannel())
+              || shard.isCheckpointAwaited()
+              || horizon.isAfter(shard.savedPosition());
+      (isDue ? selected : idle).add(shard);
     }
     idle.sort(
         Comparator.comparing(ShardFlushState::savedPosition)

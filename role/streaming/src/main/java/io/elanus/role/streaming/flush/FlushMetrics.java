@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
@@ -38,15 +39,20 @@ public final class FlushMetrics {
     return Counter.builder(name).description(description).register(registry);
   }
 
-  Meter registerGauge(PChannel pchannel, Supplier<Number> tickMs) {
-    return Gauge.builder("milvus_wal_flusher_time_tick", () -> tickMs.get().doubleValue() / 1000)
-        .description("Physical time in Unix seconds of the last tick that the flusher consumed")
-        .tag("channel_name", pchannel.name())
-        .register(registry);
+  List<Meter> registerGauges(PChannel pchannel, Supplier<Number> tickMs, Supplier<Number> backlog) {
+    return List.of(
+        Gauge.builder("milvus_wal_flusher_time_tick", () -> tickMs.get().doubleValue() / 1000)
+            .description("Physical time in Unix seconds of the last tick that the flusher consumed")
+            .tag("channel_name", pchannel.name())
+            .register(registry),
+        Gauge.builder("elanus_wal_backlog_objects", backlog)
+            .description("WAL objects that the next owner of the channel would have to replay")
+            .tag("channel_name", pchannel.name())
+            .register(registry));
   }
 
-  void removeGauge(Meter meter) {
-    registry.remove(meter);
+  void removeGauges(List<Meter> gauges) {
+    gauges.forEach(registry::remove);
   }
 
   void recordSegmentFlush(int rowCount, long byteCount) {

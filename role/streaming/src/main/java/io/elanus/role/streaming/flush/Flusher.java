@@ -9,12 +9,14 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.log.WalLog;
 import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.role.streaming.recovery.FlushPoint;
+import io.elanus.role.streaming.recovery.ReplayHorizon;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.shard.ShardState;
 import io.elanus.role.streaming.tail.ChannelTail;
@@ -58,6 +60,9 @@ import org.slf4j.LoggerFactory;
 /// It does so once their effect is applied and checkpointed, and before it processes the next
 /// message.
 ///
+/// If a record is missing or corrupt, the channel is [damaged][#damage], and the flusher keeps
+/// trying to read it. The writes and reads of other channels continue.
+///
 /// A *unit* ([WalUnit]) is a single message or a whole committed transaction.
 ///
 /// Confined to its own event loop, which may block; the public methods are thread-safe.
@@ -73,10 +78,12 @@ public final class Flusher {
   private static final int MAX_SHARDS_WITHOUT_DELAY = 64;
 
   private static final Duration REPLAY_DELAY = Duration.ofSeconds(2);
+  private static final Duration DAMAGE_RETRY_DELAY = Duration.ofSeconds(5);
 
   private final FlushConfig config;
   private final WalLog log;
   private final ChannelTail tail;
+  private final ReplayHorizon horizon;
 
   private final DataCoordService dataCoord;
 
@@ -98,6 +105,8 @@ public final class Flusher {
   /// Like `processedTick`, but zero while a flush or a checkpoint is in progress.
   private volatile HybridTs idleTick = HybridTs.ZERO;
 
+  private volatile @Nullable DbException damage;
+
   // The remaining fields are confined to the loop.
   private final TreeMap<VChannel, ShardFlushState> shards = new TreeMap<>();
 
@@ -115,7 +124,7 @@ public final class Flusher {
 
   private @Nullable TailCursor cursor;
   private Timers.Cancellable timer = () -> {};
-  private @Nullable Meter gauge;
+  private List<Meter> gauges = List.of();
 
   /// With `pendingNext`, the time tick and position that are reached once `pending` is processed.
   private HybridTs pendingTick = HybridTs.ZERO;
@@ -140,6 +149,7 @@ public final class Flusher {
     this.config = deps.config();
     this.log = deps.channel().log();
     this.tail = deps.channel().tail();
+    this.horizon = deps.channel().horizon();
     this.dataCoord = services.coordinator().dataCoord();
     this.broadcasts = services.coordinator().broadcasts();
     this.faults = services.faults();
@@ -198,7 +208,9 @@ public final class Flusher {
   /// Fetches the flushed segments from the coordinator, then starts consuming. Does not block.
   public void start() {
     loop.execute(() -> {
-      gauge = metrics.registerGauge(pchannel(), () -> checkpointer.consumedTick().physicalMs());
+      gauges =
+          metrics.registerGauges(
+              pchannel(), () -> checkpointer.consumedTick().physicalMs(), this::backlogObjects);
       if (isReplayDelayed) {
         timer = timers.after(REPLAY_DELAY, loop, this::prepareReplay);
       } else {
@@ -234,14 +246,41 @@ public final class Flusher {
   }
 
   private void subscribe() {
-    if (stopped) {
-      return;
+    if (!stopped) {
+      timer = timers.every(config.checkpointInterval(), loop, this::onTimer);
+      openCursor();
     }
-    TailCursor opened =
-        tail.openCursor(/* filter= */ null, checkpointer.nextPosition(), loop, new TailListener());
-    cursor = opened;
-    timer = timers.every(config.checkpointInterval(), loop, this::onTimer);
-    opened.wake();
+  }
+
+  private void openCursor() {
+    if (!stopped) {
+      TailCursor opened =
+          tail.openCursor(
+              /* filter= */ null, checkpointer.nextPosition(), loop, new TailListener());
+      cursor = opened;
+      opened.wake();
+    }
+  }
+
+  /// Returns why the unflushed part of the log cannot be read, or null if it can.
+  public @Nullable DbException damage() {
+    return damage;
+  }
+
+  /// Returns the number of objects that a replay would download; see [WalLog#downloadsFrom].
+  public long backlogObjects() {
+    return log.downloadsFrom(retentionPosition());
+  }
+
+  /// Runs a periodic round without waiting for its timer.
+  public void runRound() {
+    Tasks.tryExecute(
+        loop,
+        () -> {
+          if (cursor != null) {
+            onTimer();
+          }
+        });
   }
 
   /// Returns the first log position that the flusher would need after a crash.
@@ -277,10 +316,8 @@ public final class Flusher {
     if (cursor != null) {
       cursor.cancel();
     }
-    if (gauge != null) {
-      metrics.removeGauge(gauge);
-      gauge = null;
-    }
+    metrics.removeGauges(gauges);
+    gauges = List.of();
     shards.values().forEach(ShardFlushState::discard);
     shards.clear();
     pending.clear();
@@ -303,6 +340,10 @@ public final class Flusher {
               new PendingMessage(unit.messages().get(i), unit.ids().get(i), unit, i == count - 1));
         }
       }
+      if (damage != null && position.isAfter(checkpointer.nextPosition())) {
+        damage = null;
+        LOG.atInfo().addKeyValue("pchannel", pchannel()).log("the WAL is readable again");
+      }
       pendingTick = tick;
       pendingNext = position;
       if (cursor != null) {
@@ -315,9 +356,24 @@ public final class Flusher {
     public void onClosed(Throwable reason) {
       if (!stopped && !tail.isClosed()) {
         // Unflushed data is unreadable, unless a later owner has flushed it and truncated the log.
-        continueAfter(checkpointer.checkOwnership(), () -> faults.onFault(name, reason));
+        continueAfter(checkpointer.checkOwnership(), () -> onUnreadable(reason));
       }
     }
+  }
+
+  private void onUnreadable(Throwable reason) {
+    if (!(reason instanceof DbException error && error.code() == ErrorCode.DATA_INTEGRITY)) {
+      faults.onFault(name, reason);
+      return;
+    }
+    if (damage == null) {
+      LOG.atError()
+          .addKeyValue("pchannel", pchannel())
+          .log("the WAL is damaged, so the channel rejects writes: {}", error.getMessage());
+    }
+    damage = error;
+    metrics.recordRetry();
+    timers.after(DAMAGE_RETRY_DELAY, loop.unlessClosed(), this::openCursor);
   }
 
   /// Processes messages until one has to wait. Once none is left, runs a due periodic flush or
@@ -443,24 +499,26 @@ public final class Flusher {
     }
   }
 
-  /// Flushes delete buffers that exceed their maximum age or are idle, and saves the flush points
-  /// that advanced.
+  /// Flushes delete buffers that exceed their maximum age, are idle or are before the horizon, and
+  /// saves the flush points that advanced.
   private CompletableFuture<?> runPeriodicFlush() {
     CompletableFuture<?> chain = CompletableFuture.completedFuture(null);
+    MessageId firstNotDue = horizon.position();
     for (ShardFlushState shard : List.copyOf(shards.values())) {
-      if (isStale(shard.deltas())) {
+      if (isStale(shard.deltas(), firstNotDue)) {
         chain = chain.thenCompose(_ -> uploader.flushDeltas(shard));
       }
     }
-    return chain.thenCompose(_ -> checkpointer.saveRound());
+    return chain.thenCompose(_ -> checkpointer.saveRound(firstNotDue));
   }
 
-  private boolean isStale(DeltaBuffer deltas) {
+  private boolean isStale(DeltaBuffer deltas, MessageId firstNotDue) {
     if (deltas.isEmpty()) {
       return false;
     }
     long nowMs = HybridTs.max(processedTick, pendingTick).atMs(clock.wallMs()).monotonicMs();
-    return nowMs - deltas.firstTick().monotonicMs() >= config.deltaMaxAge().toMillis()
+    return firstNotDue.isAfter(deltas.firstPosition())
+        || nowMs - deltas.firstTick().monotonicMs() >= config.deltaMaxAge().toMillis()
         || (!config.idleTimeout().isZero()
             && nowMs - deltas.lastTick().monotonicMs() >= config.idleTimeout().toMillis());
   }

@@ -7,6 +7,7 @@ import io.elanus.engine.log.WalLog;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.role.streaming.recovery.RecoveryStore;
+import io.elanus.role.streaming.recovery.ReplayHorizon;
 import io.elanus.role.streaming.tail.ChannelTail;
 import io.elanus.wire.service.BroadcastService;
 import io.elanus.wire.service.DataCoordService;
@@ -16,7 +17,7 @@ import java.util.concurrent.Executor;
 /// The dependencies of a [Flusher].
 public record FlusherDeps(Channel channel, Services services, FlushConfig config) {
   /// The components of the flusher's own PChannel.
-  public record Channel(WalLog log, ChannelTail tail, RecoveryStore store) {}
+  public record Channel(WalLog log, ChannelTail tail, RecoveryStore store, ReplayHorizon horizon) {}
 
   /// The services shared by all flushers of a node; `writers` runs the blocking file writes.
   public record Services(

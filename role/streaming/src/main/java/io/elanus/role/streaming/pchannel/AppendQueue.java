@@ -6,6 +6,7 @@ import io.elanus.base.work.Shares;
 import java.util.ArrayDeque;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The sequencer's bounded queue of appends. An append occupies its slot until it completes, so the
@@ -59,6 +60,12 @@ final class AppendQueue {
   Iterable<PendingAppend> all() {
     refill();
     return waiting;
+  }
+
+  /// Removes the queued appends for which `complete` returns true.
+  void removeIf(Predicate<PendingAppend> complete) {
+    refill();
+    waiting.removeIf(complete);
   }
 
   private void refill() {

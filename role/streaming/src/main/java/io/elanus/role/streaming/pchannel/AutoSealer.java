@@ -1,7 +1,9 @@
 package io.elanus.role.streaming.pchannel;
 
+import io.elanus.base.id.MessageId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.Clock;
+import io.elanus.role.streaming.recovery.ReplayHorizon;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.shard.GrowingBudget;
 import io.elanus.role.streaming.shard.GrowingSegmentState;
@@ -13,8 +15,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 
-/// Seals the segments of a PChannel by policy: those that are idle, too old or blocking log
-/// truncation, and the largest ones when the node exceeds its [GrowingBudget].
+/// Seals the segments of a PChannel by policy: those that are idle, too old, blocking log
+/// truncation or behind the [ReplayHorizon], and the largest ones when the node exceeds its
+/// [GrowingBudget].
 ///
 /// Confined to the sequencer's event loop.
 final class AutoSealer {
@@ -28,18 +31,27 @@ final class AutoSealer {
   private final GrowingBudget growing;
   private final Clock clock;
   private final TickWatermark ticks;
+  private final ReplayHorizon horizon;
+  private final ChannelState confirmed;
   private long reportedBytes;
   private long appendedBytes;
 
-  AutoSealer(SequencerDeps.Sealing sealing, Clock clock, TickWatermark ticks) {
+  AutoSealer(
+      SequencerDeps.Sealing sealing,
+      Clock clock,
+      TickWatermark ticks,
+      ReplayHorizon horizon,
+      ChannelState confirmed) {
+    this.confirmed = confirmed;
     this.ticks = ticks;
+    this.horizon = horizon;
     this.assigner = sealing.assigner();
     this.growing = sealing.growing();
     this.clock = clock;
   }
 
   /// Updates this channel's share of the node's budget.
-  void reportUsage(ChannelState confirmed) {
+  void reportUsage() {
     reportUsage(confirmed.growingBytes());
   }
 
@@ -55,12 +67,12 @@ final class AutoSealer {
   }
 
   /// Accounts for appended bytes and returns whether segments should be sealed to free memory.
-  boolean recordAppend(long bytes, ChannelState confirmed) {
+  boolean recordAppend(long bytes) {
     appendedBytes += bytes;
     if (appendedBytes < growing.granularityBytes()) {
       return false;
     }
-    reportUsage(confirmed);
+    reportUsage();
     return growing.isExceeded();
   }
 
@@ -72,7 +84,13 @@ final class AutoSealer {
     }
     long nowMs = ticks.allocated().atMs(clock.wallMs()).monotonicMs();
     int idleShards = 0;
+    MessageId firstNotDue = horizon.position();
     for (ShardState shard : working.shards()) {
+      for (GrowingSegmentState segment : shard.growing()) {
+        if (beginsBefore(firstNotDue, shard, segment)) {
+          chosen.put(segment.id(), segment);
+        }
+      }
       if (idleShards < MAX_IDLE_SHARDS && assigner.isIdle(shard, nowMs)) {
         idleShards++;
         shard.growing().forEach(segment -> chosen.put(segment.id(), segment));
@@ -82,6 +100,13 @@ final class AutoSealer {
       }
     }
     return chosen.values().stream().limit(MAX_SEALS).toList();
+  }
+
+  /// Only the confirmed state knows the positions of messages.
+  private boolean beginsBefore(MessageId position, ShardState shard, GrowingSegmentState segment) {
+    ShardState durable = position.isNone() ? null : confirmed.shard(shard.vchannel());
+    GrowingSegmentState known = durable == null ? null : durable.segment(segment.id());
+    return known != null && position.isAfter(known.origin().position());
   }
 
   /// Adds Flush messages for the due segments to the batch while it has time ticks left.

@@ -86,6 +86,7 @@ public final class PChannelSequencer {
 
   private final AppendQueue queue;
   private final AtomicBoolean pumpQueued = new AtomicBoolean();
+  private final AtomicBoolean hasAbandoned = new AtomicBoolean();
 
   private final CompletableFuture<Throwable> closed = new CompletableFuture<>();
   private final CompletableFuture<Void> drained = new CompletableFuture<>();
@@ -144,7 +145,8 @@ public final class PChannelSequencer {
     this.watch = new LogWatch(confirmed.logState(), timers);
     this.vchannelCount = confirmed.shards().size();
     this.ticks = new TickWatermark(confirmed.lastTick());
-    this.sealer = new AutoSealer(services.sealing(), clock, ticks);
+    this.sealer =
+        new AutoSealer(services.sealing(), clock, ticks, deps.channel().horizon(), confirmed);
     this.conflicts =
         new WriteConflicts(
             confirmed.lastTick(),
@@ -210,6 +212,22 @@ public final class PChannelSequencer {
     }
     requestPump();
     return response;
+  }
+
+  /// Completes the queued appends that have expired or were cancelled, even if the log is stalled.
+  public void dropAbandoned() {
+    hasAbandoned.set(true);
+    requestPump();
+  }
+
+  /// Seals the segments that are due without waiting for the periodic check.
+  public void sealDueSegments() {
+    runOnLoop(this::checkSeals);
+  }
+
+  /// Returns the confirmed [ChannelState#replayBytes].
+  public CompletableFuture<Long> replayBytes() {
+    return callOnLoop(confirmed::replayBytes);
   }
 
   /// Releases the key locks that `write` holds for its retry, if any.
@@ -330,6 +348,9 @@ public final class PChannelSequencer {
       rejectQueued(notAvailable(reason));
       return false;
     }
+    if (hasAbandoned.getAndSet(false)) {
+      queue.removeIf(this::rejectIfAbandoned);
+    }
     TimestampGrants.Grant grant = grants.take();
     if (grant != null) {
       startBatch(grant);
@@ -378,9 +399,8 @@ public final class PChannelSequencer {
             && confirmed.findResponse(append.first()) == null);
   }
 
-  /// Completes an expired, cancelled, duplicate or stale append. Returns false if it has to be
-  /// written.
-  private boolean completeWithoutWrite(PendingAppend append) {
+  /// Rejects an append that has expired or was cancelled, and returns whether it did.
+  private boolean rejectIfAbandoned(PendingAppend append) {
     if (append.context().deadline().hasPassed(clock)) {
       reject(
           append,
@@ -391,6 +411,14 @@ public final class PChannelSequencer {
     DbException cancelled = append.context().cancellation().reason();
     if (cancelled != null && append.first().header().write() != null) {
       reject(append, cancelled);
+      return true;
+    }
+    return false;
+  }
+
+  /// Completes an abandoned, duplicate or stale append. Returns false if it has to be written.
+  private boolean completeWithoutWrite(PendingAppend append) {
+    if (rejectIfAbandoned(append)) {
       return true;
     }
     AppendResponse first = confirmed.findResponse(append.first());
@@ -559,7 +587,7 @@ public final class PChannelSequencer {
       vchannelCount = confirmed.shards().size();
       appendedBytes.addAndGet(batch.bytes());
       metrics.recordBatch(batch.size(), batch.bytes());
-      sealDue |= closeReason == null && sealer.recordAppend(batch.bytes(), confirmed);
+      sealDue |= closeReason == null && sealer.recordAppend(batch.bytes());
     }
     batch.completeCallers();
     for (PendingAppend append : batch.appends()) {
@@ -599,7 +627,7 @@ public final class PChannelSequencer {
     if (closeReason != null) {
       return;
     }
-    sealer.reportUsage(confirmed);
+    sealer.reportUsage();
     // A channel without readers or writers would not notice a reset of the timestamps.
     if (ticks.allocatedMs() - clock.wallMs() > HybridTs.MAX_LEAD_MS
         && publisher.refreshReaders(config.tickInterval())) {

@@ -4,6 +4,7 @@ import io.elanus.base.error.FaultHandler;
 import io.elanus.base.loop.Threads;
 import io.elanus.engine.log.WalLog;
 import io.elanus.role.streaming.recovery.IdempotencyWindow;
+import io.elanus.role.streaming.recovery.ReplayHorizon;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.shard.GrowingBudget;
 import io.elanus.role.streaming.shard.SegmentAssigner;
@@ -14,7 +15,11 @@ import io.elanus.wire.service.TsoService;
 public record SequencerDeps(Channel channel, Services services, SequencerConfig config) {
   /// The components of the sequencer's own PChannel. The sequencer takes ownership of `recovered`.
   public record Channel(
-      WalLog log, ChannelState recovered, ChannelTail tail, IdempotencyWindow window) {}
+      WalLog log,
+      ChannelState recovered,
+      ChannelTail tail,
+      IdempotencyWindow window,
+      ReplayHorizon horizon) {}
 
   /// The services shared by all sequencers of a node.
   public record Services(

@@ -195,6 +195,16 @@ public final class ChannelState {
     return channelBytes;
   }
 
+  /// Returns the bytes of rows that were inserted since the oldest growing segment was created, all
+  /// of which a replay reads.
+  public long replayBytes() {
+    return shards.values().stream()
+        .flatMap(shard -> shard.growing().stream())
+        .mapToLong(segment -> channelBytes - segment.origin().channelBytes())
+        .max()
+        .orElse(0);
+  }
+
   /// Returns the bytes of rows in all growing segments.
   public long growingBytes() {
     long total = 0;

@@ -54,7 +54,7 @@ final class FlushCheckpointerTest {
   }
 
   private void save() {
-    loop.execute(checkpointer::saveRound);
+    loop.execute(() -> checkpointer.saveRound(MessageId.NONE));
     threads.pump();
   }
 
