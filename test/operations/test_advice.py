@@ -53,7 +53,7 @@ def test_advice_on_a_running_server(tmp_path):
         wait_for("the health check", lambda: rest.get(f"{server.management_uri}/healthz"))
 
         server.rest("collections/drop", collectionName="notes")
-        assert "--purge erases them" in server.run("restore", "--from", tmp_path / "backup", status=1).stderr
+        assert "'elanus undrop NAME --purge' erases" in server.run("restore", "--from", tmp_path / "backup", status=1).stderr
         assert "'elanus undrop' lists" in server.run("undrop", "other", status=1).stderr
         server.run("undrop", server.json("undrop")[0]["collectionName"], "--purge")
         assert "--list shows the names" in server.run("restore", "--from", tmp_path / "backup", "--name", "x", status=1).stderr

@@ -100,7 +100,7 @@ record BackupCommand(boolean isBackup) implements Command {
     }
     if (isBackup && (invocation.has("collection") || invocation.has("db"))) {
       throw new UsageException(
-          "--collection and --db were removed: back up the whole server, and use 'elanus restore --collection NAME' to get one collection back");
+          "a backup always has the whole server, so it takes no --collection or --db; use 'elanus restore --collection NAME' to get one collection back");
     }
   }
 
@@ -182,9 +182,9 @@ record BackupCommand(boolean isBackup) implements Command {
               "Restored the backup "
                   + name
                   + (requiresLogin
-                      ? ". Its users are now in effect."
-                      : ". The server requires no login, so its users have no effect.")
-                  + " Those that the server already had keep their passwords, unless root had the default one. Indexes are being rebuilt.");
+                      ? ". Its users are now in effect. Those that the server already had keep their passwords, unless root had the default one."
+                      : ". The server requires no login, so the backup's users have no effect.")
+                  + " Indexes are being rebuilt.");
       if (!omitted.isEmpty()) {
         terminal.note(
             "elanus: restore the omitted collections from an earlier backup with --name and --collection, before --keep deletes it");

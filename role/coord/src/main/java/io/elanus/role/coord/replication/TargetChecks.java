@@ -75,7 +75,7 @@ final class TargetChecks {
     if (contents.isEmpty()) {
       return contents.retained() == 0 || source.equals(state.source())
           ? null
-          : "cluster %s is not empty: it retains dropped collections; 'elanus undrop' lists and restores them, and --purge erases them"
+          : "cluster %s is not empty: it retains dropped collections; 'elanus undrop' lists and restores them, and 'elanus undrop NAME --purge' erases one"
               .formatted(id);
     }
     if (source.equals(ReplicationState.RESTORE_SOURCE)) {
