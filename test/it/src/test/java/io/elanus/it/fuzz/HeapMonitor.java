@@ -1,6 +1,7 @@
 package io.elanus.it.fuzz;
 
 import com.sun.management.ThreadMXBean;
+import io.elanus.base.loop.LoopThread;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.SharedCache;
@@ -137,6 +138,8 @@ final class HeapMonitor {
         .flatMap(thread ->
             Arrays.stream(thread.getStackTrace())
                 .filter(frame -> frame.getClassName().matches("io\\.elanus\\.(?!it\\.).*"))
+                // An idle network thread is runnable too, and began in this class.
+                .filter(frame -> !frame.getClassName().startsWith(LoopThread.class.getName()))
                 .limit(6))
         .map(frame -> "\nat " + frame)
         .collect(Collectors.joining());
