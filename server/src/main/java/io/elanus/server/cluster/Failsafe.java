@@ -55,7 +55,7 @@ public final class Failsafe implements FailsafeService, AutoCloseable {
   private static final Set<Role> WITNESSES =
       Set.of(Role.COORDINATOR, Role.STREAMING_NODE, Role.PROXY);
 
-  /// What the process may do. The state follows from the clock, so that no timer has to be
+  /// The permitted operations. The state follows from the clock, so that no timer has to be
   /// punctual.
   private enum State {
     /// Its session is valid, and it has granted no lease that still lasts.

@@ -80,7 +80,7 @@ final class ObjectLog implements WalLog {
   private static final ExponentialBackoff REPEAT =
       new ExponentialBackoff(Duration.ofSeconds(1), Duration.ofSeconds(4));
 
-  /// What the logs of a backend share.
+  /// The executors, budget and cache that all logs of a backend share.
   record Deps(
       Loop loop,
       Scheduler scheduler,
