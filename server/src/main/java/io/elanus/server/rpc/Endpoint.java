@@ -4,6 +4,7 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.ReadResponse;
+import io.elanus.wire.service.StreamingService;
 import io.grpc.MethodDescriptor;
 import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
@@ -75,10 +76,12 @@ record Endpoint<Q, R>(
     return READ_RESPONSES.contains(response);
   }
 
-  /// Returns whether cancelling the caller's context cancels the call, which is true for reads and
-  /// DataNode tasks. Other calls always run to completion, because several requests may share them
-  /// or the caller must learn their outcome.
+  /// Returns whether cancelling the caller's context cancels the call, which is true for reads,
+  /// appends and DataNode tasks. Other calls always run to completion, because several requests may
+  /// share them or the caller must learn their outcome.
   boolean isCancellable() {
-    return isRead() || name().startsWith(DataNodeService.class.getSimpleName() + "/");
+    return isRead()
+        || name().equals(StreamingService.class.getSimpleName() + "/append")
+        || name().startsWith(DataNodeService.class.getSimpleName() + "/");
   }
 }

@@ -17,6 +17,7 @@ import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.role.streaming.pchannel.PChannelSequencer;
 import io.elanus.role.streaming.tail.ChannelTail;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.message.MessageHeader;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
@@ -80,7 +81,8 @@ final class AppendAdmission {
   /// log is damaged. Nothing is written in these cases.
   CompletableFuture<AppendResponse> append(CallContext context, AppendRequest request) {
     CompletableFuture<AppendResponse> appended = admit(context, request);
-    if (appended.isDone() || request.messages().getFirst().header().write() == null) {
+    MessageHeader header = request.messages().getFirst().header();
+    if (appended.isDone() || (header.write() == null && header.receipt() == null)) {
       return appended;
     }
     CompletableFuture<AppendResponse> response = new CompletableFuture<>();
