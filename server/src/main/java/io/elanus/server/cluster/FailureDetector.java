@@ -56,7 +56,18 @@ public final class FailureDetector implements AutoCloseable {
   private static final int MAILBOX_CAPACITY = 65_536;
 
   /// A new JVM is slow to make and to answer its first calls, so it draws no conclusions from them.
+  /// Its start ends after this many rounds in a row that were not late.
   private static final int STARTUP_ROUNDS = 20;
+
+  /// The start ends after this many rounds even if the process is still short of CPU time.
+  private static final int MAX_STARTUP_ROUNDS = 240;
+
+  /// A round that begins this long after the previous one is *late*: the process is short of CPU
+  /// time.
+  private static final long LATE_NANOS = ROUND.plusMillis(75).toNanos();
+
+  /// The factor by which a leader with late rounds waits longer before it evicts a process.
+  private static final int LATE_LEADER_FACTOR = 3;
 
   /// Lets the remaining reports arrive, and lets the peers of a paused process retract theirs.
   private static final int VERDICT_ROUNDS = 4;
@@ -129,6 +140,11 @@ public final class FailureDetector implements AutoCloseable {
   private Set<String> disputed = Set.of();
   private Map<String, State> measured = Map.of();
   private long rounds;
+  private long lastRoundNanos;
+
+  /// The rounds since the last late one.
+  private long punctualRounds;
+
   private @Nullable NodeId blamed;
   private int blamedRounds;
   private int fitRounds;
@@ -211,7 +227,9 @@ public final class FailureDetector implements AutoCloseable {
     Member self = current.member();
     updatePolicy(self);
     Map<String, State> states = links.check(self, peers, disputed);
-    if (phase == Phase.STARTING && rounds++ >= STARTUP_ROUNDS) {
+    countRound();
+    if (phase == Phase.STARTING
+        && (punctualRounds > STARTUP_ROUNDS || rounds > MAX_STARTUP_ROUNDS)) {
       transitionTo(Phase.SERVING);
     }
     if (phase == Phase.STARTING) {
@@ -245,6 +263,13 @@ public final class FailureDetector implements AutoCloseable {
     if (phase != Phase.STARTING) {
       followVerdict(current);
     }
+  }
+
+  private void countRound() {
+    long nowNanos = threads.clock().nanoTime();
+    punctualRounds =
+        rounds++ > 0 && nowNanos - lastRoundNanos > LATE_NANOS ? 0 : punctualRounds + 1;
+    lastRoundNanos = nowNanos;
   }
 
   private void transitionTo(Phase next) {
@@ -289,6 +314,7 @@ public final class FailureDetector implements AutoCloseable {
           .thenRunAsync(() -> withdrawIfBlamed(current), loop.unlessClosed());
     } else if (node != null
         && blamedRounds % overdueRounds == 0
+        && (punctualRounds > STARTUP_ROUNDS || blamedRounds >= LATE_LEADER_FACTOR * overdueRounds)
         && local.isLeader()
         && policy.verdict().orElseThrow().action() == Action.EVICT) {
       Session.requestEviction(meta, node);

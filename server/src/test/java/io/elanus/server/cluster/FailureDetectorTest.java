@@ -7,6 +7,8 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Scheduler;
+import io.elanus.base.loop.Threads;
+import io.elanus.base.time.Clock;
 import io.elanus.engine.storage.meta.Compare;
 import io.elanus.engine.storage.meta.FaultyMetaStore;
 import io.elanus.engine.storage.meta.KeyRange;
@@ -25,6 +27,7 @@ import io.elanus.wire.service.ProbeService;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -148,16 +151,42 @@ final class FailureDetectorTest {
     @Nullable Session session;
     int calls;
 
+    /// Whether the detector's rounds are late by its own clock.
+    boolean isStarved;
+
+    private long lateNanos;
+
     Node(String address, Role role) {
       this.address = address;
       links.add(bucket, /* writes= */ role != Role.QUERY_NODE);
       NodeId id = threads.await(Session.newNodeId(meta));
       keeper =
           new SessionKeeper(meta, threads, TTL, id, List.of(role), ClusterVersion.LATEST, this);
-      detector = new FailureDetector(meta, threads, metrics, TTL, keeper, links, this);
+      detector = new FailureDetector(meta, withOwnClock(), metrics, TTL, keeper, links, this);
       threads.await(detector.start());
       threads.await(keeper.start(address));
       nodes.add(this);
+    }
+
+    private Threads withOwnClock() {
+      Clock own =
+          new Clock() {
+            @Override
+            public long wallMs() {
+              return threads.clock().wallMs();
+            }
+
+            @Override
+            public long nanoTime() {
+              return threads.clock().nanoTime() + lateNanos;
+            }
+          };
+      return (Threads)
+          Proxy.newProxyInstance(
+              Threads.class.getClassLoader(),
+              new Class<?>[] {Threads.class},
+              (_, method, arguments) ->
+                  method.getName().equals("clock") ? own : method.invoke(threads, arguments));
     }
 
     @Override
@@ -170,6 +199,7 @@ final class FailureDetectorTest {
 
     @Override
     public Map<String, State> faults() {
+      lateNanos += isStarved ? Duration.ofMillis(100).toNanos() : 0; // Each round calls this once.
       return faults;
     }
 
@@ -276,6 +306,30 @@ final class FailureDetectorTest {
     }
 
     assertThat(streamA.calls - before - LONG.toSeconds()).isLessThan(idleProbes - 8);
+  }
+
+  @Test
+  void startingProcessThatIsShortOfCpuTimeIsEvictedOnlyAfterTwoMinutes() {
+    threads.advance(LONG);
+    leader.isStarved = true;
+    Node starting = new Node("query-c", Role.QUERY_NODE);
+    starting.isStarved = true;
+
+    cutOff("query-c", streamA, streamB);
+
+    assertThat(timeUntil(() -> !starting.keeper.isAlive()))
+        .isBetween(Duration.ofSeconds(110), Duration.ofSeconds(130));
+  }
+
+  @Test
+  void startingProcessWithCpuTimeIsEvictedAfterTenSeconds() {
+    threads.advance(LONG);
+    Node starting = new Node("query-c", Role.QUERY_NODE);
+
+    cutOff("query-c", streamA, streamB);
+
+    assertThat(timeUntil(() -> !starting.keeper.isAlive()))
+        .isBetween(Duration.ofSeconds(10), Duration.ofSeconds(20));
   }
 
   @Test
