@@ -32,7 +32,7 @@ final class ClusterCommand {
     ClusterSpec spec = specOf(options);
     try (LocalCluster cluster = new LocalCluster(spec, SystemClock.INSTANCE, Main::printMessage)) {
       ShutdownSignal.closing(cluster);
-      cluster.start();
+      cluster.start(options.recovers());
       printTable(cluster.processes(), spec.data());
       long startupMs = (SystemClock.INSTANCE.nanoTime() - startNanos) / 1_000_000;
       System.out.println(readyLine(spec, cluster.firstProxy(), startupMs));

@@ -89,6 +89,9 @@ public final class Main {
       case "check" -> {
         return CheckCommand.run(rest);
       }
+      case "recover" -> {
+        return RecoverCommand.run(rest);
+      }
       case "train" -> TrainCommand.run();
       case "settings" ->
           print(

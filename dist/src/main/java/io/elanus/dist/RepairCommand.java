@@ -1,10 +1,13 @@
 package io.elanus.dist;
 
+import io.elanus.base.time.Deadline;
+import io.elanus.base.time.SystemClock;
 import io.elanus.cli.Command;
 import io.elanus.cli.Invocation;
 import io.elanus.cli.client.ApiClient;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.terminal.Terminal;
+import io.elanus.role.coord.scrub.WalDamage;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.node.DataDirectory;
 import io.elanus.server.repair.Inspection;
@@ -12,6 +15,7 @@ import io.elanus.server.repair.Repair;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -22,6 +26,8 @@ import tools.jackson.databind.node.JsonNodeFactory;
 final class RepairCommand implements Command {
   private static final String INTACT = "No damage was found, and nothing was changed.";
   private static final String DECLINED = "Nothing was changed. To repair, add --yes.";
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+  private static final Duration MAX_REPAIR_TIME = Duration.ofMinutes(10);
 
   @Override
   public String help() {
@@ -31,7 +37,8 @@ final class RepairCommand implements Command {
 
     Verifies the data, says what a repair would lose, and asks before it changes anything.
     A repair takes damaged segments and delta logs out of service, and keeps their files in
-    the directory .quarantine. Damaged metadata cannot be repaired; restore a backup instead.
+    the directory .quarantine. In a cluster, it also gives up the unreadable records of a WAL.
+    Damaged metadata cannot be repaired; restore a backup, or see 'elanus help recover'.
 
     Without --data, repairs a running server or cluster. This requires an administrator.
 
@@ -81,7 +88,12 @@ final class RepairCommand implements Command {
     }
     List<String> consequences = new ArrayList<>();
     damaged.forEach(file -> consequences.add("LOST: " + file.path("contents").asString() + "."));
-    if (damaged.stream().anyMatch(file -> file.path("path").asString().startsWith("deltas/"))) {
+    if (damaged.stream().anyMatch(RepairCommand::isLog)) {
+      consequences.add(
+          "A shard whose creation or change of schema was in those records loses all its unflushed writes. The coordinator restarts for the repair, and logs the affected shards.");
+    }
+    if (damaged.stream()
+        .anyMatch(file -> isLog(file) || file.path("path").asString().startsWith("deltas/"))) {
       consequences.add(Repair.ROWS_RETURN);
       consequences.add(
           "Release and load their collections before you repeat the deletes: loaded segments still hide those rows, also from a delete by filter.");
@@ -95,18 +107,42 @@ final class RepairCommand implements Command {
     }
     for (JsonNode file : damaged) {
       try {
-        client.rest(
-            "storage/repair", JsonNodeFactory.instance.objectNode().set("path", file.path("path")));
-        out.println(
-            "Gave up "
-                + file.path("path").asString()
-                + "; what is left of it is in .quarantine in the object store.");
+        String path = file.path("path").asString();
+        JsonNode term = VerifyCommand.poll(client, /* start= */ false).path("term");
+        client.rest("storage/repair", JsonNodeFactory.instance.objectNode().put("path", path));
+        if (isLog(file)) {
+          invocation.terminal().note("waiting for the next coordinator to repair " + path);
+          awaitSuccessor(client, term);
+        } else {
+          out.println(
+              "Gave up " + path + "; what is left of it is in .quarantine in the object store.");
+        }
       } catch (CommandException e) {
         invocation.terminal().note("elanus: " + e.getMessage());
       }
     }
     return conclude(
         invocation.terminal(), VerifyCommand.verifyServer(client, invocation.terminal()).isEmpty());
+  }
+
+  private static boolean isLog(JsonNode file) {
+    return WalDamage.isLog(file.path("path").asString());
+  }
+
+  /// A coordinator responds only after its repairs, so errors are expected meanwhile.
+  private static void awaitSuccessor(ApiClient client, JsonNode term) {
+    Deadline end = Deadline.after(SystemClock.INSTANCE, MAX_REPAIR_TIME);
+    while (!end.hasPassed(SystemClock.INSTANCE)) {
+      ApiClient.pause(POLL_INTERVAL);
+      try {
+        if (!VerifyCommand.poll(client, /* start= */ false).path("term").equals(term)) {
+          return;
+        }
+      } catch (CommandException e) {
+        // Try again.
+      }
+    }
+    throw new CommandException("no coordinator has finished the repair; see their logs");
   }
 
   /// Prints the result of a second verification. The first one has not read the compaction inputs
@@ -125,12 +161,13 @@ final class RepairCommand implements Command {
     Terminal terminal = invocation.terminal();
     terminal.out().println("A repair has these consequences:");
     consequences.forEach(line -> terminal.out().println("  " + Terminal.printable(line)));
-    return invocation.has("yes") || (terminal.isInteractive() && isConfirmed());
+    return invocation.has("yes") || (terminal.isInteractive() && isConfirmed("repair"));
   }
 
-  private static boolean isConfirmed() {
+  /// Asks on the console, if there is one, whether to do `action`.
+  static boolean isConfirmed(String action) {
     return Optional.ofNullable(System.console())
-        .map(console -> console.readLine("Type 'yes' to repair: "))
+        .map(console -> console.readLine("Type 'yes' to %s: ", action))
         .filter(answer -> answer.strip().equalsIgnoreCase("yes"))
         .isPresent();
   }

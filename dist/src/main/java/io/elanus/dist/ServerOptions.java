@@ -25,13 +25,15 @@ import org.jspecify.annotations.Nullable;
 ///   cluster
 /// @param environment the environment variables
 /// @param stopsOnEof whether a standalone server stops at the end of its standard input
+/// @param recovers whether a local cluster first restores its metadata from the bucket
 record ServerOptions(
     Path data,
     @Nullable Path config,
     Map<String, String> overrides,
     Map<String, Integer> processes,
     Map<String, String> environment,
-    boolean stopsOnEof) {
+    boolean stopsOnEof,
+    boolean recovers) {
   private static final int MAX_PROCESSES_PER_ROLE = 16;
 
   /// Maps each shorthand option to its setting.
@@ -54,7 +56,7 @@ record ServerOptions(
 
   /// Returns these options with other environment variables than those of this process.
   ServerOptions withEnvironment(Map<String, String> other) {
-    return new ServerOptions(data, config, overrides, processes, other, stopsOnEof);
+    return new ServerOptions(data, config, overrides, processes, other, stopsOnEof, recovers);
   }
 
   /// Omits the settings and the environment, which may contain secrets.
@@ -86,6 +88,11 @@ record ServerOptions(
                 : "Number of " + role.command() + " processes (default: 1, or none with --nodes).";
         options.addOption(option(countOption(role), "N", description));
       }
+      options.addOption(
+          Option.builder()
+              .longOpt("recover")
+              .desc("First runs 'elanus recover --yes', for a cluster whose etcd was lost.")
+              .get());
     }
     if (kind == ServerKind.STANDALONE) {
       options.addOption(
@@ -126,6 +133,11 @@ record ServerOptions(
 
   /// Parses the arguments. Returns empty for `--help`.
   static Optional<ServerOptions> parse(ServerKind kind, List<String> args) {
+    return parse(kind, kind.command(), args);
+  }
+
+  /// Parses the arguments of a `command` that takes the options of `kind`.
+  static Optional<ServerOptions> parse(ServerKind kind, String command, List<String> args) {
     CommandLine line;
     try {
       // No partial matching: adding an option could make an abbreviation ambiguous.
@@ -133,21 +145,21 @@ record ServerOptions(
           new DefaultParser(/* allowPartialMatching= */ false)
               .parse(options(kind), args.toArray(new String[0]));
     } catch (ParseException e) {
-      throw new UsageException(String.valueOf(e.getMessage()), kind.command());
+      throw new UsageException(String.valueOf(e.getMessage()), command);
     }
     if (line.hasOption("help")) {
       return Optional.empty();
     }
     if (!line.getArgList().isEmpty()) {
       throw new UsageException(
-          "unexpected argument '" + line.getArgList().getFirst() + "'", kind.command());
+          "unexpected argument '" + line.getArgList().getFirst() + "'", command);
     }
     Map<String, String> overrides = new LinkedHashMap<>();
     String[] pairs = line.getOptionValues("set");
     for (String pair : pairs == null ? new String[0] : pairs) {
       int equals = pair.indexOf('=');
       if (equals < 1) {
-        throw new UsageException("--set needs KEY=VALUE, got '" + pair + "'", kind.command());
+        throw new UsageException("--set needs KEY=VALUE, got '" + pair + "'", command);
       }
       overrides.put(pair.substring(0, equals), pair.substring(equals + 1));
     }
@@ -165,7 +177,8 @@ record ServerOptions(
             overrides,
             kind == ServerKind.CLUSTER ? processes(line) : Map.of(),
             System.getenv(),
-            line.hasOption("stop-on-eof")));
+            line.hasOption("stop-on-eof"),
+            line.hasOption("recover")));
   }
 
   private static Map<String, Integer> processes(CommandLine line) {

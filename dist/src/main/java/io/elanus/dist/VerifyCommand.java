@@ -129,7 +129,7 @@ final class VerifyCommand implements Command {
         .toList();
   }
 
-  private static JsonNode poll(ApiClient client, boolean start) {
+  static JsonNode poll(ApiClient client, boolean start) {
     return client.rest("storage/verify", JsonNodeFactory.instance.objectNode().put("start", start));
   }
 

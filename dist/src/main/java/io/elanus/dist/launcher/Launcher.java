@@ -18,7 +18,7 @@ public final class Launcher {
 
   /// The commands besides the roles that need the clients or settings of etcd, Kafka and S3.
   private static final Set<String> CLUSTER_TOOLS =
-      Set.of("cluster", "check", "settings", "backup", "restore");
+      Set.of("cluster", "check", "settings", "backup", "restore", "recover");
 
   /// These end before the work of C2 pays off.
   private static final Set<String> SHORT_COMMANDS =

@@ -32,6 +32,7 @@ final class ClusterLayout {
   private final @Nullable LocalKafka kafka;
   private final Credentials credentials;
   private final List<Service> stores;
+  private final Service recovery;
   private final List<Service> roles = new ArrayList<>();
 
   ClusterLayout(ClusterSpec spec, Consumer<String> progress) throws StartupException, IOException {
@@ -79,6 +80,7 @@ final class ClusterLayout {
     if (spec.settings().get(MemoryBudget.SETTING) == null && !isHeapSizeChosen()) {
       shared.put(MemoryBudget.SETTING, Long.toString(budgetMb(spec)));
     }
+    recovery = recovery(spec, shared);
     for (Map.Entry<String, Integer> role : spec.processes().entrySet()) {
       boolean isProxy = List.of(ClusterSpec.NODE, ClusterSpec.PROXY).contains(role.getKey());
       for (int i = 0; i < role.getValue(); i++) {
@@ -134,19 +136,40 @@ final class ClusterLayout {
       Map<String, String> shared,
       int port,
       int managementPort) {
-    List<String> command = new ArrayList<>(spec.launcher());
-    command.add(role);
-    command.addAll(spec.roleArguments());
-    shared.forEach((key, value) -> command.addAll(List.of("--set", key + "=" + value)));
+    List<String> command = command(spec, role, shared);
     command.addAll(List.of("--management-port", Integer.toString(managementPort)));
     if (port >= 0) {
       command.addAll(List.of("--port", Integer.toString(port)));
     }
+    return new Service(role + "-" + number, command, environment(spec), port, managementPort);
+  }
+
+  private Service recovery(ClusterSpec spec, Map<String, String> shared) {
+    List<String> command = command(spec, "recover", shared);
+    command.add("--yes");
+    return new Service(
+        "recover", command, environment(spec), /* port= */ -1, /* managementPort= */ -1);
+  }
+
+  private static List<String> command(ClusterSpec spec, String name, Map<String, String> shared) {
+    List<String> command = new ArrayList<>(spec.launcher());
+    command.add(name);
+    command.addAll(spec.roleArguments());
+    shared.forEach((key, value) -> command.addAll(List.of("--set", key + "=" + value)));
+    return command;
+  }
+
+  private Map<String, String> environment(ClusterSpec spec) {
     Map<String, String> environment = new HashMap<>(spec.environment());
     // A restarted role must not rebuild the jars that the others are running from.
     environment.put("ELANUS_BUILDING", "1");
     environment.putAll(credentials.variables());
-    return new Service(role + "-" + number, command, environment, port, managementPort);
+    return environment;
+  }
+
+  /// Returns the step that restores the metadata from the bucket.
+  Service recovery() {
+    return recovery;
   }
 
   /// Returns null if the WAL is in the object store.

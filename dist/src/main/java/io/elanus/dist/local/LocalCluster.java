@@ -86,8 +86,9 @@ public final class LocalCluster implements AutoCloseable {
 
   /// Starts all processes and blocks until the cluster can serve.
   ///
+  /// @param recovers whether to restore the metadata from the bucket before the roles start
   /// @throws StartupException if a process exits or is not ready in time; call [#close] then
-  public void start() throws StartupException, IOException, InterruptedException {
+  public void start(boolean recovers) throws StartupException, IOException, InterruptedException {
     lockDirectory();
     layout.credentials().write();
     for (Service store : layout.stores()) {
@@ -99,6 +100,10 @@ public final class LocalCluster implements AutoCloseable {
     }
     Deadline deadline = Deadline.after(clock, STARTUP_TIMEOUT);
     start(layout.stores(), deadline);
+    if (recovers) {
+      progress.accept("recovering the metadata; see " + supervisor.logOf(layout.recovery()));
+      supervisor.runOnce(layout.recovery());
+    }
     start(layout.roles(), deadline);
     progress.accept("opening the WAL channels");
     List<Service> coordinators = layout.processesOf(ClusterSpec.COORDINATOR);

@@ -116,7 +116,7 @@ class LocalClusterTest {
     List<LocalCluster.ProcessInfo> started;
 
     try (LocalCluster cluster = create()) {
-      assertThatThrownBy(cluster::start)
+      assertThatThrownBy(() -> cluster.start(/* recovers= */ false))
           .hasMessageContainingAll("kafka exited with code 1", "kafka.Kafka", "kafka.log");
       started = cluster.processes();
     }

@@ -34,6 +34,10 @@ public final class Session {
 
   private static final String ID_KEY = "session/id-allocation";
 
+  /// The number that is added to node ids after a recovery, because the revisions of a new store
+  /// start over.
+  public static final String ID_OFFSET_KEY = "session/id-offset";
+
   /// The stored description of a cluster member.
   ///
   /// @param address `host:port` of its internal RPC port
@@ -62,7 +66,15 @@ public final class Session {
   /// Allocates a node id that is unique over the lifetime of the cluster. The id is the revision of
   /// a write, so processes that join at the same time do not contend for a counter.
   public static CompletableFuture<NodeId> newNodeId(MetaStore meta) {
-    return meta.txn(Txn.put(ID_KEY, new byte[0])).thenApply(put -> new NodeId(put.revision()));
+    return meta.txn(Txn.put(ID_KEY, new byte[0]))
+        .thenCombine(
+            meta.get(ID_OFFSET_KEY),
+            (put, offset) ->
+                new NodeId(
+                    put.revision()
+                        + offset
+                            .map(entry -> WireJson.read(entry.value(), Long.class))
+                            .orElse(0L)));
   }
 
   /// Registers `member` and keeps its lease alive on `loop`.

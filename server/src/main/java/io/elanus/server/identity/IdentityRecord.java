@@ -30,8 +30,12 @@ record IdentityRecord(long id, long generation, long confirmed, boolean keepsOrp
 
   /// Throws OPERATION_UNSUPPORTED if the entry predates [ClusterVersion#INITIAL].
   static IdentityRecord of(Optional<KeyValue> entry) {
-    IdentityRecord record =
-        entry.isEmpty() ? NONE : WireJson.read(entry.get().value(), Envelope.class).record();
+    return entry.isEmpty() ? NONE : decode(entry.get().value());
+  }
+
+  /// Like [#of], for the value of the entry.
+  static IdentityRecord decode(byte[] value) {
+    IdentityRecord record = WireJson.read(value, Envelope.class).record();
     if (record == null || record.version < ClusterVersion.INITIAL) {
       throw FormatErrors.tooOld(
           "the metadata has a cluster version below " + ClusterVersion.INITIAL);
@@ -60,6 +64,13 @@ record IdentityRecord(long id, long generation, long confirmed, boolean keepsOrp
 
   boolean isConfirmed() {
     return confirmed > 0;
+  }
+
+  /// Returns a confirmed record. The first checkpoint of a cluster precedes its first confirmation.
+  IdentityRecord orConfirmed() {
+    return isConfirmed()
+        ? this
+        : new IdentityRecord(id, generation, generation, keepsOrphans, version);
   }
 
   StoreIdentity identity() {

@@ -9,6 +9,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.HybridTs;
+import io.elanus.engine.log.Gap;
 import io.elanus.engine.log.WalBackend;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalOpenOptions;
@@ -26,6 +27,7 @@ import io.elanus.role.coord.tso.Tso;
 import io.elanus.role.streaming.recovery.FlushPoint;
 import io.elanus.role.streaming.recovery.LogReplay;
 import io.elanus.role.streaming.recovery.RecoveryStore;
+import io.elanus.role.streaming.recovery.RepairedLog;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.shard.ShardState;
 import io.elanus.wire.codec.WireJson;
@@ -58,7 +60,7 @@ public final class Reconciliation {
   private static final Logger log = LoggerFactory.getLogger(Reconciliation.class);
 
   /// An id that no member has, so that the coordinator reassigns the channel.
-  private static final NodeId NO_NODE = new NodeId(0);
+  static final NodeId NO_NODE = new NodeId(0);
 
   private final MetaStore meta;
   private final WalBackend wal;
@@ -95,72 +97,94 @@ public final class Reconciliation {
   /// @param state has the shards that can be replayed; the others restart at the end of the log
   /// @param intact those of its shards that have not lost a message
   /// @param isComplete whether the log still has everything that its replication source has sent
-  public record Replayed(ChannelState.Snapshot state, Set<VChannel> intact, boolean isComplete) {}
+  /// @param gaps the positions that its readers must skip
+  public record Replayed(
+      ChannelState.Snapshot state, Set<VChannel> intact, boolean isComplete, List<Gap> gaps) {}
 
   private void reconcile(PChannel pchannel, Map<VChannel, CollectionMeta> catalog) {
     reconcile(
         pchannel,
         catalog,
-        (stored, walLog) -> {
+        /* isLive= */ false,
+        (stored, opened) -> {
+          WalLog walLog = RepairedLog.of(opened, stored.gaps());
           ChannelState.Snapshot state = catalog.isEmpty() ? null : replay(stored.state(), walLog);
           Map<VChannel, ShardState.Snapshot> intact = intactShards(catalog, stored, state, walLog);
           ChannelState.Snapshot base = Objects.requireNonNullElse(state, stored.state());
-          return new Replayed(
-              base.with(intact.values(), base.lastTick()),
-              intact.keySet(),
-              state != null && intact.size() == catalog.size());
+          boolean isSameLog = !isForeignWal && !stored.state().position().isAfter(walLog.lastId());
+          return Optional.of(
+              new Replayed(
+                  base.with(intact.values(), base.lastTick()),
+                  intact.keySet(),
+                  state != null && intact.size() == catalog.size(),
+                  isSameLog ? stored.gaps() : List.of()));
         });
   }
 
   /// Makes the checkpoints of one channel agree with its log and with `catalog`, its shards.
+  ///
+  /// @param isLive whether the other processes of a cluster are running. The channel then keeps its
+  ///   owner, whom the coordinator must ask to close it, and its log reuses no position if
+  ///   possible.
+  /// @param replay returns nothing if the checkpoints need no change
   public void reconcile(
       PChannel pchannel,
       Map<VChannel, CollectionMeta> catalog,
-      BiFunction<RecoveryStore.Checkpoint, WalLog, Replayed> replay) {
+      boolean isLive,
+      BiFunction<RecoveryStore.Checkpoint, WalLog, Optional<Replayed>> replay) {
     String key = ChannelAssignment.PREFIX + pchannel.name();
+    ChannelAssignment former =
+        get(key, ChannelAssignment.class).orElse(new ChannelAssignment(pchannel, NO_NODE, 0));
     // Terms count assignments, so the time exceeds any that the log has seen.
-    long term =
-        Math.max(
-            clock.wallMs(),
-            get(key, ChannelAssignment.class).map(ChannelAssignment::term).orElse(0L) + 1);
-    put(key, WireJson.write(new ChannelAssignment(pchannel, NO_NODE, term)));
+    long term = Math.max(clock.wallMs(), former.term() + 1);
+    put(
+        key,
+        WireJson.write(new ChannelAssignment(pchannel, isLive ? former.node() : NO_NODE, term)));
     RecoveryStore store = new RecoveryStore(meta, pchannel, term);
     RecoveryStore.Checkpoint stored = store.claim().join();
-    try (WalLog walLog = wal.open(pchannel, term, WalOpenOptions.DEFAULT).join()) {
-      Replayed replayed = replay.apply(stored, walLog);
-      ChannelState.Snapshot base = replayed.state();
-      Set<VChannel> intact = replayed.intact();
-      Map<VChannel, ShardState.Snapshot> shards = new TreeMap<>();
-      base.shards().forEach(shard -> shards.put(shard.vchannel(), shard));
-      MessageId end = walLog.lastId().next();
-      catalog.forEach((vchannel, collection) -> {
-        // The coordinator learns of a flush point before it is stored, so it may know a later one.
-        if (!shards.containsKey(vchannel)
-            || checkpointOf(vchannel, collection).position().isAfter(end)) {
-          shards.put(vchannel, restart(store, vchannel, collection, end));
-        }
-      });
-      raise(Tso.TIMESTAMP_KEY, base.lastTick().value() + 1);
-      // A retry of a lost write must be applied again.
-      store.deleteReceiptsBefore(HybridTs.MAX).join();
-      LostCopies.markUnappended(
-          meta, each -> each.pchannel().equals(pchannel) && !intact.contains(each));
-      store
-          .saveState(
-              new ChannelState.Snapshot(
-                  walLog.lastId(),
-                  base.lastTick(),
-                  base.channelBytes(),
-                  List.copyOf(shards.values()),
-                  base.broadcasts().stream()
-                      .filter(each -> intact.contains(each.vchannel()))
-                      .toList(),
-                  replayed.isComplete() ? base.source() : sourceAfterLoss(),
-                  /* writers= */ List.of(),
-                  base.logBytes(),
-                  base.salvage()))
-          .join();
+    WalOpenOptions options =
+        isLive
+            ? new WalOpenOptions(stored.state().position(), /* isRepair= */ true)
+            : WalOpenOptions.DEFAULT;
+    try (WalLog walLog = wal.open(pchannel, term, options).join()) {
+      replay.apply(stored, walLog).ifPresent(replayed -> save(store, catalog, walLog, replayed));
     }
+  }
+
+  private void save(
+      RecoveryStore store,
+      Map<VChannel, CollectionMeta> catalog,
+      WalLog walLog,
+      Replayed replayed) {
+    ChannelState.Snapshot base = replayed.state();
+    Set<VChannel> intact = replayed.intact();
+    Map<VChannel, ShardState.Snapshot> shards = new TreeMap<>();
+    base.shards().forEach(shard -> shards.put(shard.vchannel(), shard));
+    MessageId end = walLog.lastId().next();
+    catalog.forEach((vchannel, collection) -> {
+      // The coordinator learns of a flush point before it is stored, so it may know a later one.
+      if (!shards.containsKey(vchannel)
+          || checkpointOf(vchannel, collection).position().isAfter(end)) {
+        shards.put(vchannel, restart(store, vchannel, collection, end));
+      }
+    });
+    raise(Tso.TIMESTAMP_KEY, base.lastTick().value() + 1);
+    // A retry of a lost write must be applied again.
+    store.deleteReceiptsBefore(HybridTs.MAX).join();
+    LostCopies.markUnappended(
+        meta, each -> each.pchannel().equals(walLog.pchannel()) && !intact.contains(each));
+    ChannelState.Snapshot state =
+        new ChannelState.Snapshot(
+            walLog.lastId(),
+            base.lastTick(),
+            base.channelBytes(),
+            List.copyOf(shards.values()),
+            base.broadcasts().stream().filter(each -> intact.contains(each.vchannel())).toList(),
+            replayed.isComplete() ? base.source() : sourceAfterLoss(),
+            /* writers= */ List.of(),
+            base.logBytes(),
+            base.salvage());
+    store.saveState(state, replayed.gaps()).join();
   }
 
   private static Map<VChannel, ShardState.Snapshot> intactShards(

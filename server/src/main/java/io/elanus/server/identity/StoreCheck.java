@@ -3,6 +3,7 @@ package io.elanus.server.identity;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.StoreIdentity;
+import io.elanus.base.loop.Futures;
 import io.elanus.engine.log.WalIdentity;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
@@ -75,7 +76,33 @@ public final class StoreCheck {
   /// Returns a future that fails with DATA_INTEGRITY, and a message for the operator, unless
   /// `witnesses` belong to the metadata.
   public CompletableFuture<Void> verify(Set<Witness> witnesses) {
-    return compare(witnesses).thenAccept(this::requireMatch);
+    CompletableFuture<Void> matched = compare(witnesses).thenAccept(this::requireMatch);
+    return witnesses.contains(Witness.OBJECTS)
+        ? matched.thenCompose(_ -> requireNotOlderThanCheckpoint())
+        : matched;
+  }
+
+  /// Fails with DATA_INTEGRITY if a cluster's checkpoint is newer than the metadata. The
+  /// generations lag by up to a round, but every acknowledged DDL has advanced the checkpoint.
+  CompletableFuture<Void> requireNotOlderThanCheckpoint() {
+    if (standalone) {
+      return Futures.done();
+    }
+    return Futures.submit(blocking, () -> new CheckpointObjects(objects.get()).latest())
+        .thenCompose(latest ->
+            meta.get(CheckpointChain.MARKER_KEY)
+                .thenAccept(marker -> {
+                  if (latest.isPresent()
+                      && latest.get().number() > CheckpointChain.numberOf(marker)) {
+                    throw olderThanCheckpoint();
+                  }
+                }));
+  }
+
+  static DbException olderThanCheckpoint() {
+    return DbException.withExactMessage(
+        ErrorCode.DATA_INTEGRITY,
+        "the metadata is older than its checkpoint in the object store. Nothing was deleted. Check etcd.endpoints and etcd.rootPath, or stop all processes and run 'elanus recover'; see docs/guides/recovery.md");
   }
 
   /// Returns the witness whose identity is missing or corrupt, provided that the other one vouches
@@ -200,7 +227,7 @@ public final class StoreCheck {
                 + " restore the whole data directory from a backup"
             : "Check etcd.endpoints, etcd.rootPath, minio.bucketName, minio.rootPath,"
                 + " mq.type, kafka.brokerList and msgChannel.chanNamePrefix.cluster, or bring back the"
-                + " store's latest state";
+                + " store's latest state. If etcd is lost or outdated, 'elanus recover' restores it from the bucket";
     throw DbException.withExactMessage(
         ErrorCode.DATA_INTEGRITY,
         result.mismatch()

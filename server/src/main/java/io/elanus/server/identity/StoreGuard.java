@@ -39,6 +39,10 @@ import org.slf4j.LoggerFactory;
 /// precedes every deletion, so an earlier copy of the metadata has a lower generation than the
 /// other stores.
 ///
+/// In a cluster, a round also writes the [checkpoint][MetadataCheckpointer] before the other
+/// stores. Nothing that the checkpoint needs is therefore deleted, and a witness of a higher
+/// generation shows that it is outdated.
+///
 /// Thread-safe: `this` guards the scheduling, and rounds do not overlap.
 public final class StoreGuard implements MetadataGuard {
   /// The component under which a mismatch is reported to the [FaultHandler].
@@ -73,6 +77,9 @@ public final class StoreGuard implements MetadataGuard {
   private final StoreCheck check;
   private final StoredVersion version;
 
+  /// Null in a standalone server.
+  private final @Nullable MetadataCheckpointer checkpointer;
+
   /// Held while the witnesses are written.
   private final Object writeLock = new Object();
 
@@ -104,6 +111,15 @@ public final class StoreGuard implements MetadataGuard {
     this.version =
         new StoredVersion(
             stores.meta(), settings.frontend().cluster().maxVersion(), this::requestRound);
+    this.checkpointer =
+        stores.standalone()
+            ? null
+            : new MetadataCheckpointer(
+                stores.meta(),
+                stores.objects(),
+                threads,
+                this::onCatalogChanged,
+                this::reportIfMismatch);
   }
 
   /// Returns the cluster version, which the rounds store with the identity.
@@ -122,7 +138,10 @@ public final class StoreGuard implements MetadataGuard {
           version.load(record);
           boolean releases = record.keepsOrphans() && releasesOrphans();
           if (stores.standalone() || forced || releases || !record.isConfirmed()) {
-            return check.compare(ALL).thenCompose(result -> establish(result, forced));
+            // A forced start would replace the checkpoint, and give up what a recovery can restore.
+            return (forced ? check.requireNotOlderThanCheckpoint() : Futures.done())
+                .thenCompose(_ -> check.compare(ALL))
+                .thenCompose(result -> establish(result, forced));
           }
           return verifyEitherWitness()
               .thenRun(this::onCatalogChanged)
@@ -137,6 +156,9 @@ public final class StoreGuard implements MetadataGuard {
         .thenAccept(keeps -> {
           keepsOrphans = keeps || forced;
           started = true;
+          if (checkpointer != null) {
+            checkpointer.startPolling();
+          }
           if (forced) {
             log.atWarn().log("the stores are not protected; remove elanus.storage.forceStart");
           }
@@ -221,6 +243,7 @@ public final class StoreGuard implements MetadataGuard {
     int stored = version.next(old);
     IdentityRecord next = new IdentityRecord(id, generation, old.confirmed(), keeps, stored);
     return replace(result.entry().map(KeyValue::modRevision), next)
+        .thenCompose(revision -> checkpoint().thenApply(_ -> revision))
         .thenApplyAsync(
             revision -> {
               writeWitnesses(next, result.witnessed().containsKey(Witness.OBJECTS));
@@ -280,11 +303,34 @@ public final class StoreGuard implements MetadataGuard {
   }
 
   @Override
+  public CompletableFuture<Void> checkpoint() {
+    return checkpointer == null ? Futures.done() : checkpointer.checkpoint();
+  }
+
+  @Override
+  public void verifyCheckpoint() {
+    if (checkpointer != null) {
+      checkpointer.verifySoon();
+    }
+  }
+
+  @Override
   public CompletableFuture<Void> beforeDelete() {
     // Even without a change: etcd may have been restored under this coordinator, lease and all.
     return started
         ? requestRound()
         : CompletableFuture.failedFuture(DbException.of(ErrorCode.SERVICE_NOT_READY));
+  }
+
+  /// Runs a single round without starting, and does not retry it.
+  CompletableFuture<Void> runRound() {
+    return check
+        .compare(ALL)
+        .thenApply(check::requireMatch)
+        .thenCompose(result -> {
+          version.load(result.record());
+          return advance(result, result.record().keepsOrphans());
+        });
   }
 
   private CompletableFuture<Void> requestRound() {
@@ -321,7 +367,7 @@ public final class StoreGuard implements MetadataGuard {
             onRoundFailed(failure);
           }
           sawMismatch = failure != null && isMismatch(failure);
-          if (failure != null && matched.isCompletedExceptionally()) {
+          if (failure != null && (matched.isCompletedExceptionally() || checkpointer != null)) {
             round.completeExceptionally(failure);
           } else {
             round.complete(null); // Even if a write failed: only deletions can free a full disk.
@@ -351,6 +397,9 @@ public final class StoreGuard implements MetadataGuard {
       return false;
     }
     closed = true;
+    if (checkpointer != null) {
+      checkpointer.close();
+    }
     faults.onFault(COMPONENT, Futures.unwrap(failure));
     return true;
   }
@@ -370,12 +419,13 @@ public final class StoreGuard implements MetadataGuard {
   /// directory after its next owner has started.
   @Override
   public void close() {
-    if (stores.standalone()) {
+    if (checkpointer == null) {
       synchronized (writeLock) {
         closed = true;
       }
     } else {
       closed = true;
+      checkpointer.close();
     }
   }
 }

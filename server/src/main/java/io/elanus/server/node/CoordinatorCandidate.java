@@ -3,6 +3,7 @@ package io.elanus.server.node;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Scheduler;
@@ -16,6 +17,7 @@ import io.elanus.server.cluster.Membership;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.SessionGuard;
 import io.elanus.server.config.NodeSettings;
+import io.elanus.server.repair.channel.ChannelRepair;
 import io.elanus.wire.service.BroadcastService;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
@@ -145,7 +147,7 @@ final class CoordinatorCandidate implements AutoCloseable {
         .thenCompose(_ -> joined.campaign())
         .thenRun(() -> hasWon = true)
         .thenCompose(_ -> scheduler.poll(ttl.dividedBy(100), isAlive, () -> resigned))
-        .thenCompose(alive -> alive ? coordinator.start() : Futures.done())
+        .thenCompose(alive -> alive ? coordinator.start(this::repair) : Futures.done())
         .whenComplete((_, failure) -> {
           if (failure == null) {
             recovered = true;
@@ -155,6 +157,13 @@ final class CoordinatorCandidate implements AutoCloseable {
           }
         });
     return lost;
+  }
+
+  private CompletableFuture<?> repair(PChannel pchannel, long term) {
+    ChannelRepair repair =
+        new ChannelRepair(storage.meta(), term, storage.wal(), host.threads().clock());
+    return CompletableFuture.runAsync(
+        () -> repair.run(pchannel), host.threads().blocking("wal/repair"));
   }
 
   private void fail(Throwable cause) {

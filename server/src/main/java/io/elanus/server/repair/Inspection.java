@@ -26,6 +26,7 @@ import io.elanus.role.streaming.recovery.RecoveryStore;
 import io.elanus.server.identity.StoreCheck;
 import io.elanus.server.identity.StoreCheck.Witness;
 import io.elanus.server.node.DataDirectory;
+import io.elanus.server.repair.channel.StoredCatalog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

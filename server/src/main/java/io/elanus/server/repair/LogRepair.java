@@ -2,38 +2,27 @@ package io.elanus.server.repair;
 
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
-import io.elanus.base.id.VChannel;
 import io.elanus.base.random.Rng;
-import io.elanus.base.time.HybridTs;
+import io.elanus.engine.log.Gap;
 import io.elanus.engine.log.WalRecord;
 import io.elanus.engine.log.embedded.LogSalvage;
-import io.elanus.engine.log.embedded.LogSalvage.Gap;
 import io.elanus.engine.storage.meta.MetaStore;
-import io.elanus.role.coord.tso.Tso;
-import io.elanus.role.streaming.recovery.FlushPoint;
 import io.elanus.role.streaming.recovery.RecoveryStore;
-import io.elanus.role.streaming.shard.ChannelState;
-import io.elanus.role.streaming.shard.ShardState;
 import io.elanus.role.streaming.txn.TxnAssembler;
 import io.elanus.role.streaming.txn.WalUnit;
 import io.elanus.server.identity.Reconciliation.Replayed;
-import io.elanus.wire.codec.WireJson;
-import io.elanus.wire.message.Message;
+import io.elanus.server.repair.channel.ChannelReplay;
+import io.elanus.server.repair.channel.ShardRepair;
+import io.elanus.server.repair.channel.StoredCatalog;
 import io.elanus.wire.message.MessageCodec;
-import io.elanus.wire.message.MessageHeader;
-import io.elanus.wire.message.WalMessage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /// Rewrites a damaged log with the units that its [shards][ShardRepair] keep. They stay at their
 /// positions, so that the flush points remain valid, and placeholders take the other positions.
@@ -42,16 +31,7 @@ import java.util.TreeSet;
 final class LogRepair implements LogSalvage.Editor {
   private final LogSalvage log;
   private final RecoveryStore.Checkpoint stored;
-  private final ChannelState state;
-  private final Map<VChannel, ShardRepair> shards = new TreeMap<>();
-  private final List<ShardState.Snapshot> finalShards = new ArrayList<>();
-  private final Set<VChannel> intact = new TreeSet<>();
-  private final Deque<Gap> gaps = new ArrayDeque<>();
-
-  /// Exceeds the ticks of the lost records too.
-  private final HybridTs tickBound;
-
-  /// The rollback of a transaction that has not begun, which every reader skips.
+  private final ChannelReplay replay;
   private final ByteBuffer placeholder;
 
   /// The records of the current unit.
@@ -59,7 +39,7 @@ final class LogRepair implements LogSalvage.Editor {
 
   private TxnAssembler assembler = new TxnAssembler();
   private List<ByteBuffer> output = new ArrayList<>();
-  private HybridTs lastTick = HybridTs.ZERO;
+  private @Nullable Replayed end;
 
   /// The position of the next record of the new log.
   private long next;
@@ -67,20 +47,8 @@ final class LogRepair implements LogSalvage.Editor {
   LogRepair(PChannel pchannel, LogSalvage log, MetaStore meta, StoredCatalog catalog) {
     this.log = log;
     this.stored = new RecoveryStore(meta, pchannel, /* term= */ 0).read().join();
-    this.state = ChannelState.of(stored.state());
-    this.tickBound =
-        new HybridTs(
-            meta.get(Tso.TIMESTAMP_KEY)
-                .join()
-                .map(entry -> WireJson.read(entry.value(), Long.class))
-                .orElse(0L));
-    MessageHeader header = MessageHeader.of(VChannel.of(pchannel)).inTxn(1);
-    this.placeholder = encode(new WalMessage(header, new Message.RollbackTxn()));
-    catalog
-        .shardsOf(pchannel)
-        .forEach((vchannel, collection) ->
-            shards.put(
-                vchannel, new ShardRepair(vchannel, collection, stored, catalog, log.first())));
+    this.replay = new ChannelReplay(pchannel, stored, meta, catalog, log.first());
+    this.placeholder = ChannelReplay.placeholder(pchannel);
   }
 
   /// Writes the new log to the WAL directory `root`.
@@ -88,12 +56,9 @@ final class LogRepair implements LogSalvage.Editor {
   /// @return the state at its end, or nothing if the stored checkpoints need none of the lost
   ///   records
   Optional<Replayed> writeTo(Path root, Rng salts) throws IOException {
-    long needed = stored.state().position().value() + 1;
-    for (ShardState.Snapshot shard : stored.state().shards()) {
-      FlushPoint point = stored.flushPoints().get(shard.vchannel());
-      needed = Math.min(needed, (point == null ? shard.createdAt() : point.position()).value());
-    }
+    long needed = ChannelReplay.firstNeeded(stored);
     next = log.first();
+    List<Gap> gaps = new ArrayList<>();
     if (needed < next) {
       gaps.add(new Gap(needed, next));
     }
@@ -104,32 +69,31 @@ final class LogRepair implements LogSalvage.Editor {
         gaps.add(gap);
       }
     }
-    boolean isLossless = gaps.isEmpty();
-    if (isLossless) {
-      shards.clear();
+    gaps.forEach(replay::addGap);
+    if (gaps.isEmpty()) {
+      replay.shards().clear();
     }
     log.rewrite(root, next, salts, this);
-    ChannelState.Snapshot end = state.snapshot().with(finalShards, lastTick);
-    return isLossless
-        ? Optional.empty()
-        : Optional.of(new Replayed(end, intact, /* isComplete= */ false));
+    return gaps.isEmpty() ? Optional.empty() : Optional.of(Objects.requireNonNull(end));
   }
 
   /// Returns the losses of [#writeTo].
   List<ShardRepair.Loss> losses() {
-    return shards.values().stream().flatMap(shard -> shard.loss().stream()).toList();
+    return replay.shards().stream().flatMap(shard -> shard.loss().stream()).toList();
   }
 
   @Override
   public List<ByteBuffer> edit(List<WalRecord> records) {
     output = new ArrayList<>();
     for (WalRecord record : records) {
-      skipGapsBefore(record.id().value());
+      if (replay.skipGapsBefore(record.id().value())) {
+        assembler = new TxnAssembler(); // A transaction with a gap is lost as a whole.
+      }
       pending.add(record);
-      int end = record.offset() + record.length();
+      int limit = record.offset() + record.length();
       WalUnit unit =
-          assembler.next(MessageCodec.decode(record.buffer(), record.offset(), end), record.id());
-      if (unit != null && keep(unit)) {
+          assembler.next(MessageCodec.decode(record.buffer(), record.offset(), limit), record.id());
+      if (unit != null && replay.keep(unit)) {
         pending.removeIf(each -> unit.first().isAfter(each.id()));
         fillTo(unit.first().value());
         pending.forEach(each -> add(each.view()));
@@ -141,47 +105,13 @@ final class LogRepair implements LogSalvage.Editor {
     return output;
   }
 
-  private void skipGapsBefore(long position) {
-    while (!gaps.isEmpty() && gaps.getFirst().to() <= position) {
-      Gap gap = gaps.removeFirst();
-      shards.values().forEach(shard -> shard.skip(gap, lastTick));
-      assembler = new TxnAssembler(); // A transaction with a gap is lost as a whole.
-    }
-  }
-
-  private boolean keep(WalUnit unit) {
-    lastTick = unit.tick();
-    ShardRepair shard = shards.get(unit.vchannel());
-    boolean isKept = shard == null || shard.keep(unit);
-    if (shard != null && !shard.isStale() && unit.last().isAfter(stored.state().position())) {
-      state.apply(unit);
-    }
-    return isKept;
-  }
-
   @Override
   public List<ByteBuffer> finish() {
     output = new ArrayList<>();
-    skipGapsBefore(log.end());
+    replay.skipGapsBefore(log.end());
     fillTo(log.end());
-    lastTick = HybridTs.max(tickBound, HybridTs.max(lastTick, state.lastTick()));
-    Map<VChannel, ShardState.Snapshot> replayed = new TreeMap<>();
-    state.snapshot().shards().forEach(shard -> replayed.put(shard.vchannel(), shard));
-    shards.forEach((vchannel, shard) -> {
-      if (shard.isStale() || !replayed.containsKey(vchannel)) {
-        shard.close(this::append).ifPresent(finalShards::add);
-      } else {
-        finalShards.add(replayed.get(vchannel));
-        intact.add(vchannel);
-      }
-    });
+    end = replay.finish(() -> new MessageId(next - 1), this::add, /* skipped= */ List.of());
     return output;
-  }
-
-  private HybridTs append(WalMessage message) {
-    lastTick = lastTick.plus(1);
-    add(encode(message.withHeader(message.header().stamped(lastTick, new MessageId(next - 1)))));
-    return lastTick;
   }
 
   private void fillTo(long position) {
@@ -193,9 +123,5 @@ final class LogRepair implements LogSalvage.Editor {
   private void add(ByteBuffer payload) {
     output.add(payload);
     next++;
-  }
-
-  private static ByteBuffer encode(WalMessage message) {
-    return ByteBuffer.wrap(MessageCodec.encode(message));
   }
 }

@@ -28,6 +28,7 @@ import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.server.identity.Reconciliation;
 import io.elanus.server.identity.StoreCheck.Witness;
 import io.elanus.server.node.DataDirectory;
+import io.elanus.server.repair.channel.ShardRepair;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
@@ -359,7 +360,11 @@ public final class Repair {
       Reconciliation reconciliation =
           new Reconciliation(meta, wal, threads.clock(), /* isForeignWal= */ false);
       newStates.forEach((pchannel, state) ->
-          reconciliation.reconcile(pchannel, found.catalog.shardsOf(pchannel), (_, _) -> state));
+          reconciliation.reconcile(
+              pchannel,
+              found.catalog.shardsOf(pchannel),
+              /* isLive= */ false,
+              (_, _) -> Optional.of(state)));
     }
     move(staging, readyLogs(directory));
     for (PChannel pchannel : found.damagedLogs.keySet()) {

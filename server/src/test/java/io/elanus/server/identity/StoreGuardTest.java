@@ -305,7 +305,10 @@ final class StoreGuardTest {
   void keepsOrphansAfterAForcedStartUntilTheyAreReleased() {
     start().close();
     meta = newMeta();
-
+    assertThatThrownBy(() -> start("elanus.storage.forceStart"))
+        .hasMessageContaining("run 'elanus recover'");
+    assertThat(threads.await(meta.range(KeyRange.ALL)).entries()).isEmpty();
+    objects.deleteAll(ObjectKeys.CHECKPOINT);
     start("elanus.storage.forceStart").close();
 
     try (StoreGuard later = start()) {

@@ -63,6 +63,7 @@ final class MutatedStores {
           Object response = call.invoke();
           if (call.name().equals("put")
               && !call.arguments()[0].equals(ObjectKeys.IDENTITY)
+              && !((String) call.arguments()[0]).startsWith(ObjectKeys.CHECKPOINT)
               && ++puts[0] % 7 == 0) {
             objects.delete((String) call.arguments()[0]);
           }

@@ -64,6 +64,19 @@ enum Mutation {
   WAL_UPLOADS_ARE_LOST("W-19", Scenario.OBJECT_WAL_CRASH, Checker.LIVENESS),
   /// A listing lacks the latest WAL objects, so a new owner ends the log too early.
   WAL_LISTINGS_ARE_STALE("W-19", Scenario.OBJECT_WAL_CRASH, Checker.KEY_HISTORY),
+  /// The metadata checkpoint lacks the changes of the catalog since its last scan.
+  CHECKPOINTS_MISS_THE_CATALOG("S-09", Scenario.METADATA_LOSS, Checker.DDL_HISTORY),
+
+  /// It lacks the progress of flushes and compactions, so it needs files and WAL records that have
+  /// been deleted.
+  CHECKPOINTS_MISS_SEGMENTS("S-09", Scenario.METADATA_LOSS, Checker.LIVENESS),
+
+  /// A recovery does not raise the ids of the nodes.
+  RECOVERY_REUSES_IDS("S-10", Scenario.METADATA_LOSS, Checker.RECOVERY),
+
+  /// A coordinator does not see the challenge of a recovery.
+  CHALLENGES_ARE_NOT_ANSWERED("S-11", Scenario.METADATA_LOSS, Checker.RECOVERY),
+
   /// A channel treats a retried write as a new one.
   WRITES_ARE_NOT_DEDUPLICATED("W-12", Scenario.LOST_RESPONSES, Checker.ROW_COUNT),
   /// A channel applies a partial update without checking its precondition.
@@ -353,6 +366,13 @@ enum Mutation {
         view.readableFrom());
   }
 
+  /// Returns whether the watch of all keys, which feeds the checkpoint, misses the changes of
+  /// `key`.
+  boolean hidesFromCheckpoint(String key) {
+    return (this == CHECKPOINTS_MISS_THE_CATALOG && key.startsWith("catalog/"))
+        || (this == CHECKPOINTS_MISS_SEGMENTS && key.matches("(segments|streaming)/.*"));
+  }
+
   /// Returns the metadata transaction to execute in place of `txn`.
   Txn mutateTxn(Txn txn) {
     return switch (this) {
@@ -365,6 +385,11 @@ enum Mutation {
           new Txn(
               txn.compares(),
               txn.puts().stream().filter(put -> !isTask(put.key(), put.value(), PENDING)).toList(),
+              txn.deletes());
+      case RECOVERY_REUSES_IDS ->
+          new Txn(
+              txn.compares(),
+              txn.puts().stream().filter(put -> !put.key().equals(Session.ID_OFFSET_KEY)).toList(),
               txn.deletes());
       case STOPPING_IS_NOT_ANNOUNCED ->
           new Txn(

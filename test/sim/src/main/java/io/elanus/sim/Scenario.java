@@ -36,6 +36,9 @@ enum Scenario {
   DEPOSED_COORDINATOR_AMID_DDL(13),
   /// Every lease expires, and every process must rejoin.
   METADATA_OUTAGE(15),
+
+  /// A [MetadataLossDrill] at a random moment, in half of the runs amid random faults.
+  METADATA_LOSS(10),
   /// An [OutageSimulation] in which all lose the metadata store, and then the coordinators.
   CONTROL_PLANE_OUTAGE(0),
   /// An [OutageSimulation] in which a proxy and some other processes lose the metadata store.

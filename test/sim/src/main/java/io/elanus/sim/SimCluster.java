@@ -14,6 +14,8 @@ import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session;
 import io.elanus.server.config.NodeSettings;
+import io.elanus.server.identity.MetadataRecovery;
+import io.elanus.server.identity.StoreGuard;
 import io.elanus.server.node.ClusterProcess;
 import io.elanus.server.node.Host;
 import io.elanus.server.node.OpenStorageBackends;
@@ -115,7 +117,8 @@ final class SimCluster implements Deployment {
   private final SimNetwork network;
   private final Rng rng;
   private final Violations violations;
-  private final MetaStore meta;
+  private final SimMachine stores;
+  private MetaStore meta;
   private final WalBackend wal;
   private final Mutation mutation;
   private final SimObjects objects;
@@ -124,6 +127,9 @@ final class SimCluster implements Deployment {
   private final NodeSettings settings;
   private final Map<String, Slot> slots = new LinkedHashMap<>();
   private boolean followsReadiness;
+
+  /// Whether the hosts are kept from starting their processes.
+  private boolean isHalted;
 
   SimCluster(
       SimScheduler scheduler,
@@ -141,9 +147,8 @@ final class SimCluster implements Deployment {
     this.rng = rng;
     this.violations = violations;
     this.channels = new ChannelOwnership(violations);
-    SimMachine stores =
-        new SimMachine(scheduler, rng.split("stores"), "stores", violations::reportFault);
-    this.meta = new MemoryMetaStore(stores.clock(), stores.timers());
+    this.stores = new SimMachine(scheduler, rng.split("stores"), "stores", violations::reportFault);
+    this.meta = newMetaStore();
     this.wal = MutatedStores.wal(mutation);
     if (identity.settings().containsKey(NODES)) {
       List.of("node-a", "node-b", "node-c").forEach(name -> add(new Slot(name, Role.values())));
@@ -169,6 +174,10 @@ final class SimCluster implements Deployment {
   }
 
   private void start(Slot slot) {
+    if (isHalted) {
+      scheduler.after(RESTART_DELAY.toNanos(), () -> start(slot));
+      return;
+    }
     slot.starts++;
     String name = slot.name + "-" + slot.starts;
     SimMachine machine = new SimMachine(scheduler, rng.split(name), name, violations::reportFault);
@@ -186,16 +195,52 @@ final class SimCluster implements Deployment {
         });
   }
 
-  private void run(Slot slot, SimMachine machine, MetaStore connection, NodeId id) {
-    Rng rolesRng = rng.split(machine.name() + "/roles");
+  private OpenStorageBackends storageOf(SimMachine machine, MetaStore connection) {
     Rng walRng = rng.split(machine.name() + "/wal");
     WalBackend log =
         SimObjectWal.TYPE.equals(identity.settings().get("mq.type"))
             ? new SimObjectWal(scheduler, network, machine, walRng, mutation)
                 .open(objects, connection)
             : new SimWal(wal, scheduler, network, machine, walRng, mutation);
+    return new OpenStorageBackends(connection, log, objects.storeOf(machine, network));
+  }
+
+  MetaStore newMetaStore() {
+    return new MemoryMetaStore(stores.clock(), stores.timers());
+  }
+
+  /// Returns the metadata store, whose calls complete at once.
+  MetaStore metaStore() {
+    return meta;
+  }
+
+  /// Kills every process, and gives the cluster another metadata store. No process starts until
+  /// [#resume].
+  void halt(MetaStore replacement) {
+    isHalted = true;
+    hosts().forEach(this::crash);
+    meta = replacement;
+  }
+
+  void resume() {
+    isHalted = false;
+  }
+
+  /// Creates a recovery that runs on `machine` and writes to `target`.
+  MetadataRecovery newRecovery(SimMachine machine, MetaStore target) {
     OpenStorageBackends storage =
-        new OpenStorageBackends(connection, log, objects.storeOf(machine, network));
+        storageOf(machine, new SimMetaStore(target, scheduler, network, machine, mutation));
+    return new MetadataRecovery(
+        new StoreGuard.Stores(
+            storage.meta(), storage.wal(), storage.objects(), /* standalone= */ false, _ -> {}),
+        settings,
+        machine,
+        _ -> {});
+  }
+
+  private void run(Slot slot, SimMachine machine, MetaStore connection, NodeId id) {
+    Rng rolesRng = rng.split(machine.name() + "/roles");
+    OpenStorageBackends storage = storageOf(machine, connection);
     ClusterProcess process =
         new ClusterProcess(
             new Host(

@@ -11,8 +11,10 @@ import io.elanus.engine.storage.meta.RangeResult;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.engine.storage.meta.TxnResult;
 import io.elanus.engine.storage.meta.Watch;
+import io.elanus.engine.storage.meta.WatchEvent;
 import io.elanus.engine.storage.meta.WatchListener;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -126,7 +128,23 @@ final class SimMetaStore implements MetaStore {
   public CompletableFuture<Watch> watch(String prefix, Executor executor, WatchListener listener) {
     long[] lastDeliveryNanos = {0};
     Executor delayed = task -> deliver(prefix, lastDeliveryNanos, executor, task);
-    return send(() -> store.watch(prefix, delayed, listener));
+    return send(
+        () -> store.watch(prefix, delayed, prefix.isEmpty() ? mutated(listener) : listener));
+  }
+
+  private WatchListener mutated(WatchListener listener) {
+    return new WatchListener() {
+      @Override
+      public void onEvents(List<WatchEvent> events) {
+        listener.onEvents(
+            events.stream().filter(event -> !mutation.hidesFromCheckpoint(event.key())).toList());
+      }
+
+      @Override
+      public void onLost(Throwable reason) {
+        listener.onLost(reason);
+      }
+    };
   }
 
   private boolean dropsEvents(String prefix) {

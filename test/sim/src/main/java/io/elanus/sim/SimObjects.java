@@ -51,6 +51,12 @@ final class SimObjects {
             throw DbException.withMessageSuffix(
                 ErrorCode.IO_FAILED, "simulated: the object store is unreachable");
           }
+          if (mutation == Mutation.CHALLENGES_ARE_NOT_ANSWERED
+              && call.name().equals("exists")
+              && ((String) call.arguments()[0]).endsWith("/challenge")
+              && !machine.name().startsWith("operator")) {
+            return false;
+          }
           return call.invoke();
         });
   }
@@ -67,6 +73,7 @@ final class SimObjects {
       }
       throw DbException.withMessageSuffix(ErrorCode.IO_FAILED, "No space left on device");
     }
+
     if (!call.name().equals("mapLazily")) {
       return call.invoke();
     }

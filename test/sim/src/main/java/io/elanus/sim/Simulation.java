@@ -91,8 +91,13 @@ public final class Simulation {
     }
     if (scenario == Scenario.OBJECT_WAL_CRASH) {
       settings.put("mq.type", SimObjectWal.TYPE);
-    } else if (scenario == Scenario.RANDOM_FAULTS) {
+    } else if (scenario == Scenario.RANDOM_FAULTS || scenario == Scenario.METADATA_LOSS) {
       settings.putAll(SimObjectWal.settingsFor(seed));
+    }
+    if (scenario == Scenario.METADATA_LOSS) {
+      // Files and WAL records are then deleted as soon as the checkpoint allows it.
+      settings.put("dataCoord.gc.dropTolerance", "200ms");
+      settings.put("streaming.walRecovery.persistInterval", "300ms");
     }
     if (scenario == Scenario.UPGRADE) {
       settings.put("elanus.cluster.maxVersion", Integer.toString(ClusterVersion.INITIAL));
@@ -169,6 +174,8 @@ public final class Simulation {
       runRollingRestart(cluster());
     } else if (scenario == Scenario.GRAY_FAILURE || scenario == Scenario.SHARED_FAILURE) {
       runGrayFailure();
+    } else if (scenario == Scenario.METADATA_LOSS) {
+      runMetadataLoss();
     } else {
       startFaults();
       long until = scheduler.nowNanos() + scenario.duration().toNanos();
@@ -250,6 +257,7 @@ public final class Simulation {
       case STEADY_LOAD,
           CONTROL_PLANE_OUTAGE,
           PARTITIONED_READERS,
+          METADATA_LOSS,
           UNDROP,
           QUARANTINE,
           UPGRADE,
@@ -295,6 +303,30 @@ public final class Simulation {
     scheduler.run(scenario.duration(), () -> restarted.isDone() || !violations.isEmpty());
     if (!restarted.isDone() && violations.isEmpty()) {
       violations.report(Checker.AVAILABILITY, "the rolling restart did not finish");
+    }
+  }
+
+  private void runMetadataLoss() {
+    Rng rng = new Rng(seed).split("loss");
+    MetadataLossDrill drill = new MetadataLossDrill(scheduler, cluster(), violations, rng);
+    drill.tryWhileRunning();
+    if (rng.nextInt(2) == 0) {
+      faults.start();
+    }
+    AtomicBoolean isRunning = new AtomicBoolean(true);
+    clients.forEach(client -> client.runWhile(isRunning::get));
+    drill.runUntilLoss(scenario.duration());
+    isRunning.set(false);
+    faults.stop();
+    drill.loseAndRecover();
+    // Wrong ids or timestamps show only in new writes.
+    if (retryUntilSuccess(
+        Checker.LIVENESS,
+        "the restart",
+        RECOVERY_TIMEOUT,
+        (client, _) -> client.readAll(KeyHistory.Level.STRONG))) {
+      long until = scheduler.nowNanos() + Duration.ofSeconds(1).toNanos();
+      clients.forEach(client -> client.runWhile(() -> scheduler.nowNanos() < until));
     }
   }
 

@@ -88,6 +88,17 @@ class SimulationTest {
     }
   }
 
+  static LongStream lossSeeds() {
+    return SimRuns.randomSeeds(2, 14);
+  }
+
+  @ParameterizedTest
+  @MethodSource("lossSeeds")
+  @Tag("full")
+  void clusterIsRecoveredFromTheObjectStore(long seed) {
+    assertThat(SimRuns.outcome(seed, Scenario.METADATA_LOSS).violations()).isEmpty();
+  }
+
   /// A long run has every kind of failure, and the default run a sample.
   static LongStream graySeeds() {
     return SimRuns.seeds(2, GrayFailure.ALL.size());

@@ -153,13 +153,13 @@ public final class KafkaWal implements WalBackend {
     Connection open = connection();
     KafkaLogOpener.Opened opened =
         new KafkaLogOpener(clients, consumers, open.topics, config, pchannel)
-            .open(term, options.highWater());
+            .open(term, options.requiredEnd());
     try {
       List<WriterEpoch> epochs = opened.epochs();
       // Truncated records count toward the high-water mark.
       long lastKnown = opened.last() < 0 && epochs.size() > 1 ? opened.begin() - 1 : opened.last();
-      if (options.highWater().value() > lastKnown) {
-        throw WalErrors.endsBeforeHighWater(pchannel, lastKnown, options.highWater());
+      if (options.requiredEnd().value() > lastKnown) {
+        throw WalErrors.endsBeforeHighWater(pchannel, lastKnown, options.requiredEnd());
       }
       // Loads the topic's metadata, which the first append would otherwise wait for.
       producer(open.admin).partitionsFor(pchannel.name());

@@ -30,6 +30,14 @@ public final class WalErrors {
         "log of " + pchannel + " begins at " + first + ", position " + from + " is truncated");
   }
 
+  /// Returns DATA_INTEGRITY for the [truncation][#truncated] of records that are still needed.
+  public static DbException asDamage(DbException truncation) {
+    return DbException.withMessageSuffix(
+            ErrorCode.DATA_INTEGRITY,
+            truncation.getMessage() + ", although it is still needed; run 'elanus repair'")
+        .causedBy(truncation);
+  }
+
   /// Returns the retriable TOO_MANY_REQUESTS for a full append queue.
   public static DbException tooManyAppends(PChannel pchannel) {
     return DbException.withMessagePrefix(ErrorCode.TOO_MANY_REQUESTS, "log of " + pchannel);
@@ -74,6 +82,6 @@ public final class WalErrors {
             + last
             + " but a checkpoint refers to record "
             + highWater
-            + "; restore the server from a backup, or see docs/guides/recovery.md");
+            + "; restore a backup, or run 'elanus repair'");
   }
 }

@@ -72,6 +72,12 @@ public interface WalLog extends AutoCloseable {
   ///   IO_FAILED on an I/O error
   WalReader read(MessageId from);
 
+  /// Returns the next position that may be readable although `position` is not. It can be after the
+  /// end of the log. May block on I/O.
+  default MessageId positionAfterDamage(MessageId position) {
+    return firstId().isAfter(position) ? firstId() : lastId().next();
+  }
+
   /// Returns the number of objects that a reader downloads from `from` to the end of the log, or 0
   /// if the backend does not store the log as objects. Does not block.
   default long downloadsFrom(MessageId from) {

@@ -32,6 +32,7 @@ import io.elanus.role.coord.quota.QuotaCenter;
 import io.elanus.role.coord.replication.ReplicationConfig;
 import io.elanus.role.coord.replication.ReplicationDeps;
 import io.elanus.role.coord.replication.Replicator;
+import io.elanus.role.coord.scrub.WalDamage;
 import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.role.coord.tso.ChannelTerms;
 import io.elanus.role.coord.tso.Tso;
@@ -83,6 +84,7 @@ public final class Coordinator implements AutoCloseable {
   private final QueryCoord queryCoord;
   private final ImportCoord importCoord;
   private final Replicator replicator;
+  private final WalDamage walDamage;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   /// Settings of the sub-coordinators.
@@ -125,13 +127,18 @@ public final class Coordinator implements AutoCloseable {
             deps,
             store,
             channels.pchannels(),
-            new ChannelPlacer.Usage(channels::owner, channels::isAvoided));
+            new ChannelPlacer.Usage(
+                channels::owner, channels::isBusy, channels.damaged()::containsKey));
     AckCallbacks callbacks = new AckCallbacks();
     BroadcasterDeps.Services services =
         new BroadcasterDeps.Services(
             deps.wal(),
             tso,
-            () -> rootCoord.whenProxyCachesInvalidated().thenCompose(_ -> channels.whenReady()));
+            () ->
+                rootCoord
+                    .whenProxyCachesInvalidated()
+                    .thenCompose(_ -> channels.whenReadyOrStuck())
+                    .thenAccept(_ -> {}));
     this.broadcaster =
         new Broadcaster(
             new BroadcasterDeps(
@@ -157,26 +164,31 @@ public final class Coordinator implements AutoCloseable {
             options.loads());
     this.importCoord = new ImportCoord(context, dataCoord, queryCoord, options.imports());
     BroadcastRouter router = new BroadcastRouter(channels.pchannels());
-    this.replicator =
-        new Replicator(
-            new ReplicationDeps(
-                context,
-                rootCoord.catalog(),
-                tso,
-                broadcaster,
-                router,
-                dataCoord.transfer(),
-                importCoord,
-                dataCoord.scrubber(),
-                Replicator.newLoop(context)),
-            options.replication(),
-            rootCoord::invalidateProxyCaches);
+    this.replicator = newReplicator(context, router, options);
     importCoord.attach(
         new ImportLog(broadcaster, router, rootCoord.catalog(), replicator::retainedFrom));
     registerCallbacks(callbacks);
+    this.walDamage = new WalDamage(store, channels, rootCoord.catalog(), runtime.threads());
     this.catalogService =
         rootCoord.createService(broadcaster, tso, dataCoord, queryCoord, importCoord, replicator);
     connectListeners();
+  }
+
+  private Replicator newReplicator(
+      CoordinatorContext context, BroadcastRouter router, Options options) {
+    return new Replicator(
+        new ReplicationDeps(
+            context,
+            rootCoord.catalog(),
+            tso,
+            broadcaster,
+            router,
+            dataCoord.transfer(),
+            importCoord,
+            dataCoord.scrubber(),
+            Replicator.newLoop(context)),
+        options.replication(),
+        rootCoord::invalidateProxyCaches);
   }
 
   private void registerCallbacks(AckCallbacks callbacks) {
@@ -193,6 +205,8 @@ public final class Coordinator implements AutoCloseable {
     rootCoord.addListener(replicator);
     dataCoord.segmentCatalog().onFull(rootCoord::announceWriteDenial);
     channels.onOwnersChanged(queryCoord::ownersChanged);
+    dataCoord.attach(walDamage);
+    broadcaster.admitBy(walDamage::admit);
   }
 
   /// Recovers all state and starts serving.
@@ -200,11 +214,17 @@ public final class Coordinator implements AutoCloseable {
   /// @return completes when every service accepts requests. DDL additionally waits until all
   ///   channels are open and the proxies' caches are invalidated.
   public CompletableFuture<Void> start() {
+    return start(/* repairer= */ null);
+  }
+
+  /// Like [#start()], and first runs the requested repairs of the WAL if there is a `repairer`.
+  public CompletableFuture<Void> start(WalDamage.@Nullable Repairer repairer) {
     long startNanos = deps.runtime().clock().nanoTime();
     return deps.stores()
         .guard()
         .start()
         .thenCompose(_ -> store.acquireTerm())
+        .thenCompose(_ -> repairer == null ? Futures.done() : walDamage.runRequests(repairer))
         // A stale membership would make live nodes look as if they had lost their work.
         .thenCompose(_ -> deps.nodes().streaming().refresh())
         .thenCompose(_ -> channels.load())
@@ -290,10 +310,9 @@ public final class Coordinator implements AutoCloseable {
   /// Returns the service that permits the truncation of a log, which is a deletion like any other.
   public WalRetention retention() {
     return (context, request) ->
-        deps.stores()
-            .guard()
-            .beforeDelete()
-            .thenCompose(_ -> replicator.retained(context, request));
+        replicator
+            .retained(context, request)
+            .thenCompose(retained -> deps.stores().guard().beforeDelete().thenApply(_ -> retained));
   }
 
   /// Returns the service through which WAL consumers acknowledge broadcasts.
@@ -409,10 +428,11 @@ public final class Coordinator implements AutoCloseable {
     return store.term();
   }
 
-  /// Returns a future that fails when a write reveals that a successor is active. The owner must
-  /// then close this coordinator. The future never completes normally.
+  /// Returns a future that fails when a write reveals that a successor is active, or when a
+  /// successor must repair the WAL. The owner must then close this coordinator. The future never
+  /// completes normally.
   public CompletableFuture<Void> lost() {
-    return store.lost();
+    return store.lost().acceptEither(walDamage.resignation(), _ -> {});
   }
 
   /// Stops without draining; the next coordinator resumes unfinished work. Idempotent.

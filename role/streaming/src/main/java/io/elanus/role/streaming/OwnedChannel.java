@@ -19,6 +19,7 @@ import io.elanus.role.streaming.recovery.IdempotencyWindow;
 import io.elanus.role.streaming.recovery.LogReplay;
 import io.elanus.role.streaming.recovery.RecoveryStore;
 import io.elanus.role.streaming.recovery.RecoveryStore.Checkpoint;
+import io.elanus.role.streaming.recovery.RepairedLog;
 import io.elanus.role.streaming.recovery.ReplayHorizon;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.tail.ChannelTail;
@@ -130,6 +131,7 @@ final class OwnedChannel {
             node.storage()
                 .wal()
                 .open(pchannel, term, new WalOpenOptions(stored.state().position()))
+                .thenApply(log -> RepairedLog.of(log, stored.gaps()))
                 .thenCompose(log -> {
                   Executor executor = node.threads().blocking("streaming/open/" + pchannel);
                   Supplier<OwnedChannel> recovery =

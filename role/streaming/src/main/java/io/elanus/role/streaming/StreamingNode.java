@@ -13,6 +13,7 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.trace.Span;
+import io.elanus.engine.log.WalErrors;
 import io.elanus.role.streaming.tail.TailCursor;
 import io.elanus.role.streaming.tail.UnitListener;
 import io.elanus.role.streaming.txn.WalUnit;
@@ -30,6 +31,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -56,6 +58,10 @@ public final class StreamingNode implements StreamingService, WalTail, TailServi
 
   /// The channels that have finished recovery and accept requests. Read without the lock.
   private final ConcurrentHashMap<PChannel, OwnedChannel> serving = new ConcurrentHashMap<>();
+
+  /// Why the assigned channels with a damaged WAL cannot be opened. Their callers must not wait for
+  /// them.
+  private final Map<PChannel, DbException> unreadable = new ConcurrentSkipListMap<>();
 
   @GuardedBy("lock")
   private final TreeMap<PChannel, Slot> slots = new TreeMap<>();
@@ -92,6 +98,8 @@ public final class StreamingNode implements StreamingService, WalTail, TailServi
         problems.add(pchannel + " rejects writes: " + damage.getMessage());
       }
     });
+    unreadable.forEach(
+        (pchannel, damage) -> problems.add(pchannel + " cannot be opened: " + damage.getMessage()));
     return problems;
   }
 
@@ -145,11 +153,19 @@ public final class StreamingNode implements StreamingService, WalTail, TailServi
       @Nullable Throwable failure) {
     PChannel pchannel = request.pchannel();
     if (channel == null) {
-      synchronized (lock) {
-        removeSlot(pchannel, request.term());
-      }
       Throwable cause =
           failure != null && failure.getCause() != null ? failure.getCause() : failure;
+      if (cause instanceof DbException e && e.code() == ErrorCode.IO_KEY_NOT_FOUND) {
+        cause = WalErrors.asDamage(e);
+      }
+      synchronized (lock) {
+        removeSlot(pchannel, request.term());
+        if (cause instanceof DbException e
+            && e.code() == ErrorCode.DATA_INTEGRITY
+            && !isRevoked(request)) {
+          unreadable.put(pchannel, e);
+        }
+      }
       log.atWarn()
           .addKeyValue("pchannel", pchannel)
           .addKeyValue("term", request.term())
@@ -165,6 +181,7 @@ public final class StreamingNode implements StreamingService, WalTail, TailServi
           !closed && current != null && current.term() == request.term() && !isRevoked(request);
       if (stillAssigned) {
         serving.put(pchannel, channel);
+        unreadable.remove(pchannel);
       }
     }
     if (!stillAssigned) {
@@ -226,6 +243,7 @@ public final class StreamingNode implements StreamingService, WalTail, TailServi
     Slot slot;
     synchronized (lock) {
       revokedTerms.merge(request.pchannel(), request.term(), Math::max);
+      unreadable.remove(request.pchannel());
       slot = slots.get(request.pchannel());
       if (slot == null || slot.term() > request.term()) {
         return CompletableFuture.completedFuture(Done.INSTANCE);
@@ -312,6 +330,10 @@ public final class StreamingNode implements StreamingService, WalTail, TailServi
 
   /// Waits briefly for a channel that is opening, so that its writers resume without a backoff.
   private CompletableFuture<OwnedChannel> whenOpen(PChannel pchannel) {
+    DbException damage = unreadable.get(pchannel);
+    if (damage != null) {
+      return CompletableFuture.failedFuture(damage.inContext(pchannel + " cannot be opened"));
+    }
     Slot slot;
     synchronized (lock) {
       slot = slots.get(pchannel);
@@ -444,6 +466,7 @@ public final class StreamingNode implements StreamingService, WalTail, TailServi
     List<Slot> open;
     synchronized (lock) {
       open = List.copyOf(slots.values());
+      unreadable.clear();
     }
     return Futures.allOf(open, slot -> closeSlot(slot, reason));
   }

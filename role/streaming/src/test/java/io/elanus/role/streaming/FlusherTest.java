@@ -831,7 +831,7 @@ final class FlusherTest {
   /// The next owner may truncate the log before the previous one has noticed that it is deposed.
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void truncatedLogIsAFaultOnlyForTheOwner(boolean deposed) {
+  void truncatedLogIsDamageOnlyForTheOwner(boolean deposed) {
     try (StreamingHarness harness = new StreamingHarness().open()) {
       harness.createCollection(1);
       harness.appendOne(insert(1, 1, 1));
@@ -849,8 +849,8 @@ final class FlusherTest {
       harness.log.failNextRead(DbException.of(ErrorCode.IO_KEY_NOT_FOUND));
       harness.threads.advance(Duration.ofSeconds(1));
 
-      assertThat(harness.faults).hasSize(deposed ? 0 : 1);
-      harness.faults.clear();
+      assertThat(harness.node.damage()).hasSize(deposed ? 0 : 1);
+      assertThat(harness.faults).isEmpty();
     }
   }
 

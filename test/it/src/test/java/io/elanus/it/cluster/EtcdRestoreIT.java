@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("full")
 @Tag("deadline")
 class EtcdRestoreIT {
-  private static final String FORCE = "elanus.storage.forceStart=true";
+
   private static final int ROWS = 10;
 
   /// Orphans are deleted within two seconds, and sessions survive a restart of etcd.
@@ -91,14 +91,16 @@ class EtcdRestoreIT {
       // The coordinator keeps its lease, and is about to delete what the snapshot needs.
       rest.postOk("collections/drop", "{'collectionName':'first'}");
       services.etcd().restore(older);
-      assertRefuses(coordinator, "the metadata is older than the object store");
+      assertRefuses(coordinator, "the metadata is older than");
     }
     cluster.close();
     assertThat(listObjects()).containsAll(objects);
 
-    coordinator = launch("coordinator", FORCE);
+    cluster.recover();
+    coordinator = launch("coordinator");
     try (RestClient rest = startWorkers(coordinator)) {
-      assertThat(count(rest, "first")).isEqualTo(ROWS);
+      assertThat(rest.postOk("collections/list", "{}").toString()).isEqualTo("[\"second\"]");
+      assertThat(count(rest, "second")).isEqualTo(ROWS);
       create(rest, "third");
       coordinator.kill();
       coordinator = launch("coordinator");
@@ -107,7 +109,8 @@ class EtcdRestoreIT {
       assertThat(count(rest, "third")).isEqualTo(ROWS);
 
       services.etcd().restore(null);
-      assertRefuses(coordinator, "the metadata is missing");
+      objects = listObjects();
+      assertRefuses(coordinator, "the metadata is");
     }
     assertThat(listObjects()).containsAll(objects);
   }
@@ -129,7 +132,7 @@ class EtcdRestoreIT {
   }
 
   private static void assertRefuses(Member member, String reason) throws Exception {
-    assertThat(member.awaitFailure()).contains(reason, "etcd.rootPath", FORCE);
+    assertThat(member.awaitFailure()).contains(reason, "etcd.rootPath", "'elanus recover'");
   }
 
   /// Lists the segment files in the directory of the S3 server.

@@ -152,6 +152,14 @@ final class ProcessCluster implements AutoCloseable {
     return member;
   }
 
+  /// Runs `elanus recover --yes`, which must succeed.
+  void recover() throws IOException, InterruptedException {
+    ProcessBuilder launcher = launcher("recover");
+    launcher.command().addAll(List.of("--yes", "--config", config.toString()));
+    int status = launcher.start().waitFor();
+    assertThat(status).as(Files.readString(directory.resolve("recover.log"))).isZero();
+  }
+
   private Process startProcess(
       String command, int clientPort, int managementPort, String... settings) throws IOException {
     ProcessBuilder launcher = launcher(command);

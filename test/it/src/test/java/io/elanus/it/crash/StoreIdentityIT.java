@@ -15,6 +15,7 @@ import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.it.support.RestClient;
@@ -311,6 +312,12 @@ class StoreIdentityIT {
       }
       assertThat(stores.objects().list("")).isEqualTo(before);
 
+      // A forced start would give up what the checkpoint has.
+      try (ClusterNode node = older.start(forced(), Role.COORDINATOR)) {
+        assertThat(node.failure().join()).hasMessageContaining("run 'elanus recover'");
+      }
+      stores.objects().deleteAll(ObjectKeys.CHECKPOINT);
+      before = stores.objects().list("");
       try (ClusterNode node = older.start(forced(), Role.values());
           RestClient rest = new RestClient(node.uri())) {
         // The second batch is replayed unless the WAL was truncated first.

@@ -96,7 +96,7 @@ final class GroupCommitWriter {
   CompletableFuture<WalLog> open(long term, WalOpenOptions openOptions) {
     return submitControl(() -> {
       SegmentedLog openLog = segmentedLog;
-      long highWater = openOptions.highWater().value();
+      long highWater = openOptions.requiredEnd().value();
       if (openLog == null) {
         openLog = SegmentedLog.open(deps, highWater);
         segmentedLog = openLog;

@@ -6,6 +6,7 @@ import io.elanus.base.fs.OsError;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.random.Rng;
+import io.elanus.engine.log.Gap;
 import io.elanus.engine.log.WalRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -52,9 +53,6 @@ public final class LogSalvage {
   private long next;
   private long lastDurable;
   private boolean isEndUnknown;
-
-  /// The positions `[from, to)`, whose records cannot be read.
-  public record Gap(long from, long to) {}
 
   /// Derives the records of a new log. Both methods return the payloads of its next positions.
   public interface Editor {

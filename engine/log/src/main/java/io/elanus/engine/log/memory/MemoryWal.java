@@ -44,7 +44,7 @@ public final class MemoryWal implements WalBackend {
       }
       channel = channels.computeIfAbsent(pchannel, Channel::new);
     }
-    return channel.open(term, options.highWater());
+    return channel.open(term, options.requiredEnd());
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.elanus.base.error.Invariant;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.engine.log.WalErrors;
+import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.engine.log.WalRecord;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStat;
@@ -14,11 +15,13 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// The objects of one log. Keys have fixed-width numbers, so they sort by sequence number, and a
 /// *page* of 1,000 sequence numbers has a common prefix that one request lists.
@@ -143,6 +146,33 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
         : Manifest.decode(read(manifests.getLast().key, 0).records().getFirst().view());
   }
 
+  /// Like [#readManifest], but derives a missing or corrupt manifest from the keys of the records.
+  Manifest readOrRebuildManifest() {
+    try {
+      Manifest stored = readManifest();
+      if (stored.epoch() > 0) {
+        return stored;
+      }
+    } catch (DbException e) {
+      if (e.code() != ErrorCode.DATA_INTEGRITY) {
+        throw e;
+      }
+    }
+    // An epoch begins at its first object. Later objects of earlier epochs were never acknowledged.
+    NavigableMap<Long, Long> epochs = new TreeMap<>();
+    for (Entry entry : list("records/")) {
+      if (epochs.isEmpty() || entry.epoch > epochs.lastEntry().getValue()) {
+        epochs.put(entry.sequence, entry.epoch);
+      }
+    }
+    if (epochs.isEmpty()) {
+      epochs.put(0L, 0L);
+    }
+    MessageId known =
+        epochs.lastKey() == 0 ? MessageId.NONE : LogObject.idOf(epochs.lastKey() - 1, 0);
+    return new Manifest(epochs.firstKey(), known, epochs);
+  }
+
   void write(Manifest manifest) {
     String key = root() + "manifests/" + digits(manifest.epoch()) + "-" + digits(manifest.start());
     objects.put(key, LogObject.encode(key, /* acknowledged= */ -1, List.of(manifest.encode())));
@@ -151,9 +181,8 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
   /// Returns the last record of the epoch of `former`, which has been fenced: that of the last
   /// object before the first gap. A gap that a later object knows to be acknowledged is a loss. It
   /// stays a part of the log, so that readers fail at it.
-  ///
-  /// @param highWater a record that is known to be in the log, or [MessageId#NONE]
-  MessageId findLast(Manifest former, MessageId highWater) {
+  MessageId findLast(Manifest former, WalOpenOptions options) {
+    MessageId highWater = options.highWater();
     long known = LogObject.sequenceOf(former.last());
     long from = Math.max(known + 1, LogObject.sequenceOf(highWater));
     NavigableSet<Long> found = new TreeSet<>();
@@ -171,19 +200,33 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
     }
     MessageId last = former.last();
     if (!found.isEmpty()) {
-      LogObject newest = read(found.last(), former.epoch());
-      long end = Math.max(from - 1, newest.acknowledged());
+      LogObject newest = readEnd(found.last(), former.epoch(), options);
+      // An unreadable object may have been acknowledged, and all before it too.
+      long end = Math.max(from - 1, newest == null ? found.last() : newest.acknowledged());
       while (found.contains(end + 1)) {
         end++;
       }
       if (end > known) {
-        last = (end == found.last() ? newest : read(end, former.epoch())).records().getLast().id();
+        LogObject object = end == found.last() ? newest : readEnd(end, former.epoch(), options);
+        last = object == null ? LogObject.idOf(end, 0) : object.records().getLast().id();
       }
     }
-    if (highWater.isAfter(last)) {
+    if (options.requiredEnd().isAfter(last)) {
       throw WalErrors.endsBeforeHighWater(pchannel, last.value(), highWater);
     }
-    return last;
+    return highWater.isAfter(last) ? highWater : last;
+  }
+
+  /// Returns null if a repair finds the object missing or corrupt.
+  private @Nullable LogObject readEnd(long sequence, long epoch, WalOpenOptions options) {
+    try {
+      return read(sequence, epoch);
+    } catch (DbException e) {
+      if (e.code() == ErrorCode.DATA_INTEGRITY && options.isRepair()) {
+        return null;
+      }
+      throw e;
+    }
   }
 
   /// Returns the keys that a confirmed manifest makes obsolete. In a long log, only the pages from
@@ -209,7 +252,6 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
   static DbException damaged(String key, String problem) {
     return DbException.withMessageSuffix(
         ErrorCode.DATA_INTEGRITY,
-        "the WAL object %s %s; bring it back, or see docs/guides/recovery.md"
-            .formatted(key, problem));
+        "the WAL object %s %s; bring it back, or run 'elanus repair'".formatted(key, problem));
   }
 }

@@ -22,9 +22,11 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -407,6 +409,24 @@ final class ObjectLog implements WalLog {
     }
     return new ObjectLogReader(
         this, directory, deps.cache, from.isNone() ? first : from, /* limit= */ Long.MAX_VALUE);
+  }
+
+  @Override
+  public MessageId positionAfterDamage(MessageId position) {
+    long sequence = Math.max(manifest.start(), LogObject.sequenceOf(position) + 1);
+    Set<String> page = null;
+    for (; sequence <= LogObject.sequenceOf(last) && packs.covering(sequence) == null; sequence++) {
+      if (page == null || sequence % LogDirectory.PAGE == 0) {
+        page =
+            directory.listPage(sequence / LogDirectory.PAGE).stream()
+                .map(LogDirectory.Entry::key)
+                .collect(Collectors.toSet());
+      }
+      if (page.contains(directory.keyOf(sequence, manifest.epochOf(sequence)))) {
+        break;
+      }
+    }
+    return LogObject.idOf(sequence, 0);
   }
 
   @Override

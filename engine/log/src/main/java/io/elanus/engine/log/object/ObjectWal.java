@@ -2,7 +2,6 @@ package io.elanus.engine.log.object;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
@@ -62,7 +61,7 @@ public final class ObjectWal implements WalBackend {
     LogDirectory directory = new LogDirectory(objects, pchannel);
     return deps.loop()
         .submit(() -> drainEarlier(pchannel, term), () -> WalErrors.closed(pchannel))
-        .thenCompose(_ -> takeOver(directory, term, /* above= */ 0, options.highWater()))
+        .thenCompose(_ -> takeOver(directory, term, /* above= */ 0, options))
         .thenCompose(
             log -> deps.loop().submit(() -> register(log), () -> WalErrors.closed(pchannel)));
   }
@@ -75,11 +74,11 @@ public final class ObjectWal implements WalBackend {
   }
 
   private CompletableFuture<ObjectLog> takeOver(
-      LogDirectory directory, long term, long above, MessageId highWater) {
+      LogDirectory directory, long term, long above, WalOpenOptions options) {
     return Fence.raise(meta, directory.pchannel(), term, above)
         .thenCompose(fence -> {
           CompletableFuture<CompletableFuture<ObjectLog>> recovered =
-              Futures.submit(deps.blocking(), () -> recover(directory, fence, highWater));
+              Futures.submit(deps.blocking(), () -> recover(directory, fence, options));
           return recovered
               // What a later writer has deleted looks like a loss.
               .exceptionallyCompose(_ -> fence.check().thenCompose(_ -> recovered))
@@ -89,15 +88,16 @@ public final class ObjectWal implements WalBackend {
 
   /// Ends the former epoch and stores the manifest of the new one. Blocks.
   private CompletableFuture<ObjectLog> recover(
-      LogDirectory directory, Fence fence, MessageId highWater) {
-    Manifest former = directory.readManifest();
+      LogDirectory directory, Fence fence, WalOpenOptions options) {
+    Manifest former =
+        options.isRepair() ? directory.readOrRebuildManifest() : directory.readManifest();
     if (former.epoch() >= fence.epoch()) {
       // If the fence holds, the metadata is an earlier copy that does not know the latest epochs.
       return fence
           .check()
-          .thenCompose(_ -> takeOver(directory, fence.term(), former.epoch(), highWater));
+          .thenCompose(_ -> takeOver(directory, fence.term(), former.epoch(), options));
     }
-    Manifest manifest = former.continuedBy(fence.epoch(), directory.findLast(former, highWater));
+    Manifest manifest = former.continuedBy(fence.epoch(), directory.findLast(former, options));
     directory.write(manifest);
     PackIndex packs = new PackIndex();
     directory.listPacks(manifest).forEach(packs::add);

@@ -31,6 +31,9 @@ public final class ObjectKeys {
   /// The directory of a WAL in the object store.
   public static final String WAL = "wal";
 
+  /// The directory of a cluster's metadata checkpoint.
+  public static final String CHECKPOINT = "metadata-checkpoint";
+
   /// The top-level names that the server manages.
   public static final List<String> SERVER_DIRECTORIES =
       List.of(
@@ -42,7 +45,8 @@ public final class ObjectKeys {
           QUARANTINE,
           STAGING,
           PROBE,
-          WAL);
+          WAL,
+          CHECKPOINT);
 
   /// The name of the manifest in the directory of an exported snapshot.
   public static final String SNAPSHOT_MANIFEST = "snapshot.json";

@@ -34,6 +34,7 @@ import io.elanus.wire.service.StreamingService.ServedChannel;
 import io.elanus.wire.status.WireStatus;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -72,7 +73,7 @@ import org.slf4j.LoggerFactory;
 /// owner therefore gets no more time ticks by the time the new owner can write.
 ///
 /// Thread-safe: state is confined to the `coord/balance` event loop; other threads read only
-/// `owners`, `avoided` and `ready`.
+/// `owners`, `busy`, `damaged` and the futures.
 public final class ChannelAssigner implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ChannelAssigner.class);
   private static final int MAILBOX_CAPACITY = 65_536;
@@ -98,6 +99,11 @@ public final class ChannelAssigner implements AutoCloseable {
   /// The delay before reopening a WAL that is corrupt or has a newer format.
   private static final Duration UNREADABLE_DELAY = Duration.ofSeconds(5);
 
+  /// A WAL with a missing or corrupt record.
+  ///
+  /// @param isOpen whether the channel could be opened, so that it still accepts broadcasts
+  public record Damage(String problem, boolean isOpen) {}
+
   private final CoordinatorDeps.Environment runtime;
   private final CoordConfig.Channels config;
   private final ServiceRegistry<StreamingService> registry;
@@ -112,12 +118,17 @@ public final class ChannelAssigner implements AutoCloseable {
   private final List<PChannel> pchannels = new ArrayList<>();
   private final TreeMap<PChannel, Channel> channels = new TreeMap<>();
   private final ConcurrentSkipListMap<PChannel, NodeId> owners = new ConcurrentSkipListMap<>();
-  private final Set<PChannel> avoided = ConcurrentHashMap.newKeySet();
+  private final Set<PChannel> busy = ConcurrentHashMap.newKeySet();
+  private final ConcurrentSkipListMap<PChannel, Damage> damaged = new ConcurrentSkipListMap<>();
   private final AtomicBoolean reconcileQueued = new AtomicBoolean();
   private final List<Timers.Cancellable> timers = new ArrayList<>();
   private final Map<NodeId, Deadline> drainFlushEnds = new HashMap<>();
   private boolean ownersDirty;
   private volatile CompletableFuture<Void> ready = new CompletableFuture<>();
+
+  /// Complete while a damaged channel cannot be opened.
+  private volatile CompletableFuture<Void> stuck = new CompletableFuture<>();
+
   private volatile boolean closed;
   private volatile Runnable ownersChanged = () -> {};
 
@@ -186,10 +197,36 @@ public final class ChannelAssigner implements AutoCloseable {
     return ready;
   }
 
-  /// Returns whether `pchannel` is damaged or receives so much data that new shards should avoid
-  /// it.
-  public boolean isAvoided(PChannel pchannel) {
-    return avoided.contains(pchannel);
+  /// Like [#whenReady], but also completes if a damaged channel cannot be opened, which may last.
+  public CompletableFuture<?> whenReadyOrStuck() {
+    CompletableFuture<Void> current = ready;
+    return current.isDone() ? current : CompletableFuture.anyOf(current, stuck);
+  }
+
+  /// Returns a live view of the channels whose WAL is known to be damaged.
+  public Map<PChannel, Damage> damaged() {
+    return Collections.unmodifiableMap(damaged);
+  }
+
+  private static Damage damageOfOpen(Channel channel) {
+    return new Damage(
+        "the WAL of %s has a missing or corrupt record, which /healthz of node %s names"
+            .formatted(channel.pchannel, channel.node),
+        /* isOpen= */ true);
+  }
+
+  private void setDamage(PChannel pchannel, @Nullable Damage damage) {
+    damaged.compute(pchannel, (_, _) -> damage);
+    if (!damaged.values().stream().allMatch(Damage::isOpen)) {
+      stuck.complete(null);
+    } else if (stuck.isDone()) {
+      stuck = new CompletableFuture<>();
+    }
+  }
+
+  /// Returns whether `pchannel` receives so much data that new shards should avoid it.
+  public boolean isBusy(PChannel pchannel) {
+    return busy.contains(pchannel);
   }
 
   /// Returns the node that serves `pchannel`, or null while it is changing owners.
@@ -361,10 +398,11 @@ public final class ChannelAssigner implements AutoCloseable {
         return;
       }
       channel.record(report, runtime.threads().clock().nanoTime());
-      if (channel.isBusy() || report.damaged()) {
-        avoided.add(channel.pchannel);
+      setDamage(channel.pchannel, report.damaged() ? damageOfOpen(channel) : null);
+      if (channel.isBusy()) {
+        busy.add(channel.pchannel);
       } else {
-        avoided.remove(channel.pchannel);
+        busy.remove(channel.pchannel);
       }
       if (state == State.UNINITIALIZED) {
         transition(channel, State.ASSIGNED);
@@ -454,6 +492,7 @@ public final class ChannelAssigner implements AutoCloseable {
               }
               if (failure == null) {
                 channel.failedOpens = 0;
+                setDamage(channel.pchannel, null);
                 nodes.penalties.recordSuccess(channel.owner());
                 transition(channel, State.ASSIGNED);
               } else {
@@ -469,6 +508,10 @@ public final class ChannelAssigner implements AutoCloseable {
     markUnready();
     int retries = channel.failedOpens++;
     logFailure("open", channel, retries, error);
+    if (error.code() == ErrorCode.DATA_INTEGRITY) {
+      setDamage(
+          channel.pchannel, new Damage(String.valueOf(error.getMessage()), /* isOpen= */ false));
+    }
     switch (error.code()) {
       case DATA_INTEGRITY, OPERATION_UNSUPPORTED ->
           retry(channel, UNREADABLE_DELAY, () -> open(channel));

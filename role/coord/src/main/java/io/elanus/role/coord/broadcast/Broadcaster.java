@@ -29,6 +29,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -81,6 +82,7 @@ public final class Broadcaster implements AutoCloseable {
   private final ForcePromotion promotion;
   private final Shares active = new Shares();
   private final CompletableFuture<Void> recoveredTasksApplied = new CompletableFuture<>();
+  private volatile Consumer<BroadcastMessage> admission = _ -> {};
   private volatile boolean stopped;
   private boolean recovered;
 
@@ -101,6 +103,11 @@ public final class Broadcaster implements AutoCloseable {
     this.appends = new AppendScheduler(deps, loop, parallelAppends, this::onAppended);
     this.callbacks = new CallbackScheduler(deps, loop, registry, this::onFinished, this::onDeposed);
     this.promotion = new ForcePromotion(appends, callbacks, loop);
+  }
+
+  /// Sets a check that throws if a new broadcast could not finish. It runs on the event loop.
+  public void admitBy(Consumer<BroadcastMessage> check) {
+    admission = check;
   }
 
   /// Returns the event loop that runs ack callbacks. Requests must be validated against the catalog
@@ -191,6 +198,7 @@ public final class Broadcaster implements AutoCloseable {
       ResourceLockTable.Request guard, BroadcastMessage message) {
     checkRunning();
     message.validate(guard.keys());
+    admission.accept(message);
     return deps.services()
         .tso()
         .allocId(CallContext.background("broadcast"), new AllocId(1))
@@ -380,7 +388,8 @@ public final class Broadcaster implements AutoCloseable {
       } else if (task.isAppended()) {
         acks.fastAck(task);
       } else {
-        appends.submit(task);
+        // The predecessor may have stopped between storing the task and its checkpoint.
+        deps.store().checkpoint().thenRunAsync(() -> appends.submit(task), loop::runOrExecute);
       }
     }
     Futures.allOf(

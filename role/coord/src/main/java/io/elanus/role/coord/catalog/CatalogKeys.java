@@ -26,7 +26,7 @@ import io.elanus.base.id.IndexId;
 /// | `catalog/file-resource/<name>` | FileResourceMeta |
 public final class CatalogKeys {
   static final String ROOT = "catalog/";
-  static final String DATABASES = ROOT + "database/";
+  public static final String DATABASES = ROOT + "database/";
   public static final String COLLECTIONS = ROOT + "collection/";
   static final String START_POSITIONS = ROOT + "start/";
   static final String RETAINED = ROOT + "retained/";
@@ -35,8 +35,8 @@ public final class CatalogKeys {
   static final String INDEXES = ROOT + "index/";
   static final String LOADS = ROOT + "load/";
   public static final String SNAPSHOTS = ROOT + "snapshot/";
-  static final String USERS = ROOT + "user/";
-  static final String ROLES = ROOT + "role/";
+  public static final String USERS = ROOT + "user/";
+  public static final String ROLES = ROOT + "role/";
   static final String GRANTS = ROOT + "grant/";
   static final String PRIVILEGE_GROUPS = ROOT + "privilege-group/";
   public static final String REPLICATION = ROOT + "replication";

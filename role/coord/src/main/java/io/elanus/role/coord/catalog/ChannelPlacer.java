@@ -30,17 +30,21 @@ public final class ChannelPlacer {
   /// The PChannels' current owners and load.
   ///
   /// @param owner returns null for a PChannel that is changing owners
-  /// @param isAvoided whether a PChannel is busy or damaged
-  public record Usage(Function<PChannel, @Nullable NodeId> owner, Predicate<PChannel> isAvoided) {}
+  public record Usage(
+      Function<PChannel, @Nullable NodeId> owner,
+      Predicate<PChannel> isBusy,
+      Predicate<PChannel> isDamaged) {}
 
   private final Map<PChannel, Integer> counts = new LinkedHashMap<>();
-  private final @Nullable Usage sharing;
+  private final Usage usage;
+  private final boolean isSharing;
 
   /// Creates a placer. The order of `pchannels` breaks ties.
   ///
-  /// @param sharing null unless VChannels should share PChannels
-  public ChannelPlacer(List<PChannel> pchannels, @Nullable Usage sharing) {
-    this.sharing = sharing;
+  /// @param isSharing whether VChannels should share PChannels
+  public ChannelPlacer(List<PChannel> pchannels, Usage usage, boolean isSharing) {
+    this.usage = usage;
+    this.isSharing = isSharing;
     pchannels.forEach(pchannel -> counts.put(pchannel, 0));
   }
 
@@ -57,17 +61,19 @@ public final class ChannelPlacer {
     }
   }
 
-  /// Reserves one PChannel per shard, all distinct if there are enough. They count as used until
-  /// [#release].
+  /// Reserves one PChannel per shard, all distinct if there are enough undamaged ones. They count
+  /// as used until [#release].
   public List<PChannel> reserve(int shards) {
     List<PChannel> order = new ArrayList<>(counts.keySet());
     order.sort(Comparator.comparing(counts::get)); // Stable, so ties keep the index order.
-    if (sharing != null) {
-      List<PChannel> shared = sharedChannels(sharing);
-      order.sort(Comparator.comparing(sharing.isAvoided::test));
+    if (isSharing) {
+      List<PChannel> shared = sharedChannels();
+      order.sort(Comparator.comparing(usage.isBusy::test));
       order.removeAll(shared);
       order.addAll(0, shared);
     }
+    List<PChannel> intact = order.stream().filter(usage.isDamaged.negate()).toList();
+    order = intact.isEmpty() ? order : intact;
     List<PChannel> chosen = new ArrayList<>(shards);
     for (int shard = 0; shard < shards; shard++) {
       PChannel pchannel = order.get(shard % order.size());
@@ -79,14 +85,14 @@ public final class ChannelPlacer {
 
   /// Returns the fullest PChannel with room of each node, starting with the node that has the
   /// fewest VChannels.
-  private List<PChannel> sharedChannels(Usage usage) {
+  private List<PChannel> sharedChannels() {
     Map<NodeId, Integer> totals = new HashMap<>();
     Map<NodeId, PChannel> fullest = new LinkedHashMap<>();
     counts.forEach((pchannel, count) -> {
       NodeId node = usage.owner.apply(pchannel);
       if (node != null) {
         totals.merge(node, count, Integer::sum);
-        if (count < MAX_SHARED && !usage.isAvoided.test(pchannel)) {
+        if (count < MAX_SHARED && !usage.isBusy.test(pchannel) && !usage.isDamaged.test(pchannel)) {
           // The later one wins a tie, because the first PChannel also carries the control channel.
           fullest.merge(
               node,

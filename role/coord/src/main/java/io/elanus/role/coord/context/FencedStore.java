@@ -2,6 +2,7 @@ package io.elanus.role.coord.context;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.engine.storage.meta.Compare;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
@@ -12,6 +13,7 @@ import io.elanus.engine.storage.meta.TxnSplitter;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -25,6 +27,16 @@ import java.util.concurrent.Executor;
 /// Thread-safe. [#acquireTerm] must complete before the first write.
 public final class FencedStore {
   public static final String TERM_KEY = "coord/term";
+
+  /// The keys whose changes a client or the WAL learns of. Any other change can be derived again
+  /// from the WAL, or is background work that can be repeated.
+  private static final List<String> CHECKPOINTED_PREFIXES =
+      List.of("broadcast/task/", "import/job/", "coord/backup-origin");
+
+  /// These keys reach the checkpoint in the background, because allocations must not wait for the
+  /// object store.
+  private static final Set<String> SOON_CHECKPOINTED_KEYS = Set.of("tso/id", "tso/timeline");
+
   private static final int ID_DIGITS = 20;
 
   /// Maximum value size. It leaves headroom for records to grow below etcd's 1.5 MiB request limit.
@@ -112,8 +124,8 @@ public final class FencedStore {
   /// Commits a transaction under this coordinator's term.
   ///
   /// @param txn must have no compares; it is not modified and may be committed again
-  /// @return completes when the write is durable. Fails with SERVICE_UNAVAILABLE, having written
-  ///   nothing, if the coordinator is deposed.
+  /// @return completes when the write is durable, for a broadcast or an import job also in the
+  ///   [checkpoint][#checkpoint]. Fails with SERVICE_UNAVAILABLE if the coordinator is deposed.
   public CompletableFuture<Void> commit(Txn.Builder txn) {
     return commit(txn.build());
   }
@@ -129,7 +141,7 @@ public final class FencedStore {
     List<Compare> ownTerm = List.of(new Compare.Value(TERM_KEY, termValue));
     return store
         .txn(new Txn(ownTerm, changes.puts(), changes.deletes()))
-        .thenAccept(result -> {
+        .thenCompose(result -> {
           if (!result.succeeded()) {
             DbException error = deposedError("term " + term + " is over");
             lost.completeExceptionally(error);
@@ -139,11 +151,26 @@ public final class FencedStore {
               || changes.deletes().stream().anyMatch(gone -> isCatalogKey(gone.range().from()))) {
             guard.onCatalogChanged();
           }
+          if (changes.puts().stream().anyMatch(put -> SOON_CHECKPOINTED_KEYS.contains(put.key()))) {
+            checkpoint();
+          }
+          return changes.puts().stream()
+                  .anyMatch(put -> CHECKPOINTED_PREFIXES.stream().anyMatch(put.key()::startsWith))
+              ? checkpoint()
+              : Futures.done();
         });
   }
 
+  /// Returns [MetadataGuard#checkpoint].
+  public CompletableFuture<Void> checkpoint() {
+    return guard.checkpoint();
+  }
+
+  /// The checkpoints of shards are left out, because they advance with the time even in an idle
+  /// cluster.
   private static boolean isCatalogKey(String key) {
-    return key.startsWith("catalog/") || key.startsWith("segments/");
+    return key.startsWith("catalog/")
+        || (key.startsWith("segments/") && !key.startsWith("segments/checkpoint/"));
   }
 
   /// Commits a change that may be too large for one transaction. After a failure a prefix may have

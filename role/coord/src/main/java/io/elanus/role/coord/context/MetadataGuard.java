@@ -19,6 +19,15 @@ public interface MetadataGuard extends AutoCloseable {
   /// Notes that earlier copies of the metadata have become outdated.
   default void onCatalogChanged() {}
 
+  /// Returns a future that completes when the changes that have been committed so far would survive
+  /// the loss of the metadata store (rule S-09). It waits while the object store is down.
+  default CompletableFuture<Void> checkpoint() {
+    return CompletableFuture.completedFuture(null);
+  }
+
+  /// Has the checkpoint read soon, and replaced if it is damaged.
+  default void verifyCheckpoint() {}
+
   /// Returns a future that completes when the objects and WAL records that the metadata no longer
   /// needs may be deleted. After a failure, call it again.
   default CompletableFuture<Void> beforeDelete() {

@@ -12,6 +12,7 @@ import io.elanus.role.coord.compaction.CompactionPlan;
 import io.elanus.role.coord.compaction.Compactions;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.context.CoordinatorContext;
+import io.elanus.role.coord.context.MetadataGuard;
 import io.elanus.role.coord.context.SubCoordinator;
 import io.elanus.role.coord.context.Timeline;
 import io.elanus.role.coord.gc.GarbageCollector;
@@ -19,6 +20,7 @@ import io.elanus.role.coord.index.IndexBuilds;
 import io.elanus.role.coord.runner.TaskRunner;
 import io.elanus.role.coord.scrub.OnlineRepair;
 import io.elanus.role.coord.scrub.Scrubber;
+import io.elanus.role.coord.scrub.WalDamage;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.role.coord.segment.ImportHolds;
@@ -82,6 +84,8 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   private final SegmentTransfer transfer;
   private final Scrubber scrubber;
   private final OnlineRepair repair;
+  private final MetadataGuard guard;
+  private @Nullable WalDamage logs;
   private final WriteMetrics metrics;
   private final DataCoordConfig config;
   private final Supplier<Timeline> timeline;
@@ -140,6 +144,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
             config.scrub(),
             (segment, path) ->
                 onIndexCorrupt(segment.location().collectionId(), segment.id(), path));
+    this.guard = context.deps().stores().guard();
     this.repair = new OnlineRepair(deps, context.deps().stores().objects(), scrubber);
   }
 
@@ -522,11 +527,26 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
 
   @Override
   public CompletableFuture<ScrubStatus> scrub(CallContext context, PollScrub request) {
-    return serveValue(() -> scrubber.poll(request.start()));
+    return serveValue(() -> {
+      if (request.start()) {
+        guard.verifyCheckpoint();
+      }
+      ScrubStatus status = scrubber.poll(request.start());
+      return logs == null ? status : logs.addTo(status);
+    });
+  }
+
+  /// Includes the WAL in verifications and repairs. Must be called before [#start].
+  public void attach(WalDamage damage) {
+    logs = damage;
   }
 
   @Override
   public CompletableFuture<Done> repair(CallContext context, RepairFile request) {
+    WalDamage damage = logs;
+    if (damage != null && WalDamage.isLog(request.path())) {
+      return serve(() -> damage.requestRepair(request.path()));
+    }
     return serve(() -> repair.discard(request.path()))
         .thenCompose(id ->
             serveValue(() -> {

@@ -70,7 +70,7 @@ public final class RootCoord {
     this.pchannels = List.copyOf(pchannels);
     store.budget().attach(catalog);
     this.groups = new ResourceGroupManager(catalog, deps.nodes().queryNodes(), store);
-    this.placer = new ChannelPlacer(pchannels, deps.stores().holdsWal() ? usage : null);
+    this.placer = new ChannelPlacer(pchannels, usage, /* isSharing= */ deps.stores().holdsWal());
     this.defaults = new RbacDefaults(deps.config(), this::newRootUser);
   }
 

@@ -539,6 +539,7 @@ final class Link implements LogSession.Owner {
     return running
         .transfer(capture)
         .thenCompose(_ -> deps.retry(caller, _ -> shared.store().save(id(), progress())))
+        .thenCompose(_ -> deps.checkpoint())
         .thenCompose(_ -> running.finish(capture.image()));
   }
 

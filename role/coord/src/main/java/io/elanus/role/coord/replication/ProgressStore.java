@@ -75,6 +75,10 @@ public final class ProgressStore {
             .thenCompose(_ -> store.put(PREFIX + target, WireJson.write(progress)))
             .thenApply(_ -> {
               stored.put(target, progress);
+              if (progress.superseded()) {
+                store.checkpoint(); // In the background, because the fence must not wait for the
+                // object store.
+              }
               return true;
             });
     lastWrite = saved;

@@ -65,6 +65,12 @@ public record ReplicationDeps(
   private static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofMillis(25), MAX_BACKOFF);
 
+  /// Returns a future that completes on the loop when the metadata checkpoint has all committed
+  /// changes.
+  CompletableFuture<Void> checkpoint() {
+    return loop.onLoop(context.store().checkpoint());
+  }
+
   /// Returns the timeout of a call that sends `bytes`.
   static Duration timeoutFor(long bytes) {
     return TIMEOUT.plusSeconds(bytes / MIN_BYTES_PER_SECOND);

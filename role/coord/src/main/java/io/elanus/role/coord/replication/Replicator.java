@@ -293,11 +293,16 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
       case Heartbeat r -> onLink(r.epoch(), () -> onHeartbeat(r));
       case BeginCopy r -> receiver.begin(r);
       case RestoreCatalog r -> onLink(r.copyId(), () -> receiver.restore(r));
-      case RestoreSegments r -> onLink(r.copyId(), () -> receiver.restore(r));
+      // The sender does not repeat what has been acknowledged.
+      case RestoreSegments r ->
+          onLink(r.copyId(), () -> receiver.restore(r).thenCompose(_ -> deps.checkpoint()));
       case FinishCopy r -> receiver.finish(r);
       case AllocateIds r -> onLink(r.epoch(), () -> allocateIds(context, r.count()));
       case PutObject r -> onUpload(r.epoch(), r.key(), () -> receiver.put(r));
-      case StageImport r -> onLink(r.epoch(), () -> deps.imports().stage(r.job(), r.file()));
+      case StageImport r ->
+          onLink(
+              r.epoch(),
+              () -> deps.imports().stage(r.job(), r.file()).thenCompose(_ -> deps.checkpoint()));
       case ExpectSyncPoint r ->
           onLink(
               r.epoch(),

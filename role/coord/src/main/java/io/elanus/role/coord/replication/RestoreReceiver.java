@@ -78,6 +78,7 @@ record RestoreReceiver(ReplicationDeps deps, CopyReceiver copies, BackupSource b
                 .isRegistered(uploaded.location().collectionId(), request.id())
                 .thenCompose(isDone ->
                     isDone ? Futures.done() : rewrite(context, request).thenAccept(_ -> {}))
+                .thenCompose(_ -> deps.checkpoint())
                 .thenCompose(_ -> deps.loop().blocking(() -> deps.objects().deleteAll(directory))));
   }
 

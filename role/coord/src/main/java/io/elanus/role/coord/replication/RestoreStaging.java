@@ -105,7 +105,11 @@ public final class RestoreStaging {
   private CompletableFuture<?> deleteUnlessRead(String directory) {
     return deps.imports()
         .isReading(directory)
-        .thenCompose(
-            isRead -> deps.loop().blocking(() -> isRead ? 0 : deps.objects().deleteAll(directory)));
+        .thenCompose(isRead ->
+            isRead ? Futures.done() : deps.checkpoint().thenCompose(_ -> delete(directory)));
+  }
+
+  private CompletableFuture<Void> delete(String directory) {
+    return deps.loop().blocking(() -> deps.objects().deleteAll(directory)).thenAccept(_ -> {});
   }
 }

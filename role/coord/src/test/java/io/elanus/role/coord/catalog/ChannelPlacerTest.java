@@ -16,8 +16,12 @@ class ChannelPlacerTest {
   private final List<PChannel> pchannels =
       IntStream.range(0, 16).mapToObj(i -> PChannel.of("dml", i)).toList();
   private final Set<PChannel> busy = new HashSet<>();
-  private final ChannelPlacer sharing =
-      new ChannelPlacer(pchannels, new ChannelPlacer.Usage(this::ownerOf, busy::contains));
+  private final Set<PChannel> damaged = new HashSet<>();
+  private final ChannelPlacer.Usage usage =
+      new ChannelPlacer.Usage(this::ownerOf, busy::contains, damaged::contains);
+  private final ChannelPlacer sharing = new ChannelPlacer(pchannels, usage, /* isSharing= */ true);
+  private final ChannelPlacer spreading =
+      new ChannelPlacer(pchannels, usage, /* isSharing= */ false);
 
   private NodeId ownerOf(PChannel pchannel) {
     return new NodeId(1 + pchannels.indexOf(pchannel) % 3);
@@ -34,7 +38,7 @@ class ChannelPlacerTest {
 
   @Test
   void spreadsOverAllChannelsUnlessTheyShareUploads() {
-    assertThat(place(new ChannelPlacer(pchannels, /* sharing= */ null), 16)).hasSize(16);
+    assertThat(place(spreading, 16)).hasSize(16);
   }
 
   @Test
@@ -47,6 +51,14 @@ class ChannelPlacerTest {
         .hasSize(13)
         .doesNotContainKeys(first.keySet().toArray(PChannel[]::new));
     assertThat(place(sharing, 16)).hasSize(16);
+  }
+
+  @Test
+  void neverUsesADamagedChannelWhileAnotherIsIntact() {
+    damaged.addAll(pchannels.subList(1, 16));
+
+    assertThat(sharing.reserve(/* shards= */ 2)).containsOnly(pchannels.getFirst());
+    assertThat(spreading.reserve(/* shards= */ 2)).containsOnly(pchannels.getFirst());
   }
 
   @Test

@@ -13,6 +13,7 @@ import io.elanus.base.loop.Tasks;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
+import io.elanus.engine.log.WalErrors;
 import io.elanus.engine.log.WalLog;
 import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.role.streaming.recovery.FlushPoint;
@@ -362,7 +363,15 @@ public final class Flusher {
   }
 
   private void onUnreadable(Throwable reason) {
-    if (!(reason instanceof DbException error && error.code() == ErrorCode.DATA_INTEGRITY)) {
+    // Since this node still owns the channel, only Kafka's retention or an operator can have
+    // truncated it.
+    DbException error =
+        reason.getCause() instanceof DbException cause
+                && cause.code() == ErrorCode.IO_KEY_NOT_FOUND
+                && Futures.errorOf(reason).code() == ErrorCode.CHANNEL_NOT_AVAILABLE
+            ? WalErrors.asDamage(cause)
+            : Futures.errorOf(reason);
+    if (error.code() != ErrorCode.DATA_INTEGRITY) {
       faults.onFault(name, reason);
       return;
     }

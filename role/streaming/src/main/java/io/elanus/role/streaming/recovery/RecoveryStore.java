@@ -8,6 +8,7 @@ import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
+import io.elanus.engine.log.Gap;
 import io.elanus.engine.storage.meta.Compare;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
@@ -41,12 +42,14 @@ import java.util.zip.GZIPOutputStream;
 /// | `streaming/<pchannel>/state` | [ChannelState.Snapshot] as gzipped JSON |
 /// | `streaming/<pchannel>/receipts/<tick>` | encoded [OwnedReceipt]s up to that tick |
 /// | `streaming/<pchannel>/flush/<vchannel>` | [FlushPoint] as JSON |
+/// | `streaming/<pchannel>/gaps` | the [Gap]s that repairs have given up, as JSON |
 ///
 /// Thread-safe.
 public final class RecoveryStore {
   private static final int CLAIM_ATTEMPTS = 8;
   private static final int RECEIPT_CHUNK_BYTES = 256 << 10;
   private static final String RECEIPTS = "receipts/";
+  private static final String GAPS = "gaps";
 
   private final MetaStore meta;
   private final PChannel pchannel;
@@ -63,11 +66,13 @@ public final class RecoveryStore {
     this.owner = Long.toString(term).getBytes(StandardCharsets.UTF_8);
   }
 
-  /// The persisted state, flush points and receipts of a PChannel; all are empty for a new one.
+  /// The persisted state, flush points, receipts and gaps of a PChannel; all are empty for a new
+  /// one.
   public record Checkpoint(
       ChannelState.Snapshot state,
       SortedMap<VChannel, FlushPoint> flushPoints,
-      List<OwnedReceipt> receipts) {}
+      List<OwnedReceipt> receipts,
+      List<Gap> gaps) {}
 
   /// Claims ownership for this term and reads the last checkpoint. Fails with CHANNEL_NOT_AVAILABLE
   /// if a higher term owns the channel.
@@ -116,10 +121,13 @@ public final class RecoveryStore {
     ChannelState.Snapshot state = ChannelState.Snapshot.EMPTY;
     SortedMap<VChannel, FlushPoint> points = new TreeMap<>();
     List<OwnedReceipt> receipts = new ArrayList<>();
+    List<Gap> gaps = List.of();
     for (KeyValue entry : range.entries()) {
       String name = entry.key().substring(prefix.length());
       if (name.equals("state")) {
         state = WireJson.read(decompress(entry.value()), ChannelState.Snapshot.class);
+      } else if (name.equals(GAPS)) {
+        gaps = List.of(WireJson.read(entry.value(), Gap[].class));
       } else if (name.startsWith("flush/")) {
         FlushPoint point = WireJson.read(entry.value(), FlushPoint.class);
         points.put(point.vchannel(), point);
@@ -129,7 +137,7 @@ public final class RecoveryStore {
         }
       }
     }
-    return new Checkpoint(state, points, receipts);
+    return new Checkpoint(state, points, receipts, gaps);
   }
 
   /// Fails with CHANNEL_NOT_AVAILABLE if ownership was lost.
@@ -140,6 +148,14 @@ public final class RecoveryStore {
   /// Persists the sequencer's state. Fails with CHANNEL_NOT_AVAILABLE if ownership was lost.
   public CompletableFuture<Void> saveState(ChannelState.Snapshot state) {
     return write(Txn.put(prefix + "state", compress(WireJson.write(state))));
+  }
+
+  /// Persists a state together with the gaps without which it was derived.
+  public CompletableFuture<Void> saveState(ChannelState.Snapshot state, List<Gap> gaps) {
+    Txn.Builder txn = Txn.builder().put(prefix + "state", compress(WireJson.write(state)));
+    return write(
+        (gaps.isEmpty() ? txn.delete(prefix + GAPS) : txn.put(prefix + GAPS, WireJson.write(gaps)))
+            .build());
   }
 
   /// Compresses a snapshot. With thousands of collections the JSON exceeds etcd's 1.5 MB limit, but

@@ -1,11 +1,11 @@
-package io.elanus.server.repair;
+package io.elanus.server.repair.channel;
 
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
-import io.elanus.engine.log.embedded.LogSalvage.Gap;
+import io.elanus.engine.log.Gap;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.role.streaming.recovery.FlushPoint;
 import io.elanus.role.streaming.recovery.RecoveryStore;
@@ -30,11 +30,11 @@ import org.jspecify.annotations.Nullable;
 /// intact units up to that data, because an upsert's row and delete are flushed separately.
 ///
 /// Not thread-safe.
-final class ShardRepair {
+public final class ShardRepair {
   /// The unflushed writes that a shard loses after the tick `since`.
   ///
   /// @param rows a lower bound, like `deletes`, because the gaps cannot be counted
-  record Loss(
+  public record Loss(
       VChannel vchannel,
       CollectionMeta collection,
       HybridTs since,
@@ -118,6 +118,11 @@ final class ShardRepair {
       flushed.addAll(point.ahead().segments());
       newestFlushed = HybridTs.max(newestFlushed, point.ahead().deltaTick());
     }
+  }
+
+  /// Also keeps the units after the cut, as far as they fit the schema.
+  void keepLaterWrites() {
+    newestFlushed = HybridTs.MAX;
   }
 
   /// Passes over a gap that follows the tick `before`.
@@ -219,7 +224,7 @@ final class ShardRepair {
             /* lastMessage= */ null));
   }
 
-  Optional<Loss> loss() {
+  public Optional<Loss> loss() {
     long kept = segments.values().stream().mapToLong(UnflushedSegment::rows).sum();
     long rows = Math.max(lostRows, storedRows - kept);
     return Optional.ofNullable(cutTick)

@@ -1,4 +1,4 @@
-package io.elanus.server.repair;
+package io.elanus.server.repair.channel;
 
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PChannel;
@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
 /// The records that refer to stored data, read directly from a metadata store.
 ///
 /// @param segments by key, like `deltas` and `snapshots`
-record StoredCatalog(
+public record StoredCatalog(
     List<CollectionMeta> collections,
     Map<String, SegmentRecord> segments,
     Map<String, DeltaLogMeta> deltas,
@@ -36,7 +36,7 @@ record StoredCatalog(
     List<PChannel> pchannels,
     ReplicationState replication) {
 
-  static StoredCatalog read(MetaStore meta) {
+  public static StoredCatalog read(MetaStore meta) {
     return new StoredCatalog(
         List.copyOf(read(meta, CatalogKeys.COLLECTIONS, CollectionMeta.class).values()),
         read(meta, SegmentChange.SEGMENTS, SegmentRecord.class),
@@ -58,7 +58,7 @@ record StoredCatalog(
     return records;
   }
 
-  List<DataFile> files() {
+  public List<DataFile> files() {
     var segmentsOf = byCollection(segments, each -> each.meta().location().collectionId());
     var deltasOf = byCollection(deltas, DeltaLogMeta::collectionId);
     var snapshotsOf = byCollection(snapshots, each -> each.collection().id());
@@ -81,7 +81,7 @@ record StoredCatalog(
     return id -> groups.getOrDefault(id, List.of());
   }
 
-  Map<VChannel, CollectionMeta> shardsOf(PChannel pchannel) {
+  public Map<VChannel, CollectionMeta> shardsOf(PChannel pchannel) {
     Map<VChannel, CollectionMeta> shards = new TreeMap<>();
     for (CollectionMeta collection : collections) {
       collection.vchannels().stream()

@@ -1,0 +1,335 @@
+package io.elanus.server.identity;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.bytes.Sha256;
+import io.elanus.base.config.Settings;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.random.Rng;
+import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.log.memory.MemoryWal;
+import io.elanus.engine.storage.meta.KeyRange;
+import io.elanus.engine.storage.meta.KeyValue;
+import io.elanus.engine.storage.meta.MetaStore;
+import io.elanus.engine.storage.meta.Txn;
+import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
+import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.engine.storage.object.ObjectKeys;
+import io.elanus.engine.storage.object.ObjectStat;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.role.coord.tso.Tso;
+import io.elanus.server.cluster.Role;
+import io.elanus.server.cluster.Session;
+import io.elanus.server.config.NodeSettings;
+import io.elanus.testkit.TestThreads;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.meta.ClusterVersion;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/// Tests the metadata checkpoint and the recovery from it on in-memory stores.
+final class MetadataRecoveryTest {
+  private static final NodeSettings SETTINGS =
+      NodeSettings.bind(Settings.of(Map.of("rootCoord.dmlChannelNum", "2")));
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+  private final TestThreads threads = new TestThreads();
+  private final List<Throwable> faults = new ArrayList<>();
+  private final ObjectStore objects = new MemoryObjectStore();
+  private final CheckpointObjects checkpoint = new CheckpointObjects(objects);
+  private WalBackend wal = new MemoryWal();
+  private MetaStore meta = newMeta();
+  private boolean isBucketDown;
+
+  private MetaStore newMeta() {
+    return new MemoryMetaStore(threads.clock(), threads.timers());
+  }
+
+  private StoreGuard.Stores stores(MetaStore store) {
+    InvocationHandler outage =
+        (_, method, arguments) -> {
+          if (isBucketDown) {
+            throw DbException.withMessageSuffix(ErrorCode.IO_FAILED, "outage");
+          }
+          return method.invoke(objects, arguments);
+        };
+    ObjectStore bucket =
+        (ObjectStore)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {ObjectStore.class}, outage);
+    return new StoreGuard.Stores(store, wal, bucket, /* standalone= */ false, _ -> {});
+  }
+
+  private StoreGuard start() {
+    StoreGuard guard =
+        new StoreGuard(
+            stores(meta), SETTINGS, threads, new Rng(1), (_, fault) -> faults.add(fault));
+    threads.await(guard.start());
+    threads.advance(Duration.ofSeconds(1));
+    return guard;
+  }
+
+  private MetadataRecovery recovery(MetaStore target) {
+    return new MetadataRecovery(stores(target), SETTINGS, threads, _ -> {});
+  }
+
+  private MetaStore recover(MetaStore target) {
+    MetadataRecovery recovery = recovery(target);
+    MetadataRecovery.Plan plan = threads.await(recovery.plan(), PATIENCE).orElseThrow();
+    assertThat(plan.mismatch()).isNull();
+    threads.await(recovery.apply(plan), PATIENCE);
+    return target;
+  }
+
+  private void assertRefused(MetaStore target, String reason) {
+    List<KeyValue> before = threads.await(target.range(KeyRange.ALL)).entries();
+    assertThatThrownBy(() -> threads.await(recovery(target).plan(), PATIENCE))
+        .hasMessageContaining(reason);
+    assertThat(threads.await(target.range(KeyRange.ALL)).entries()).isEqualTo(before);
+    assertThat(objects.exists(CheckpointObjects.CHALLENGE)).isFalse();
+  }
+
+  private void put(String key, String value) {
+    threads.await(meta.txn(Txn.put(key, value.getBytes(StandardCharsets.UTF_8))));
+  }
+
+  private void commit(StoreGuard guard, String key) {
+    put(key, "value");
+    threads.await(guard.checkpoint());
+  }
+
+  private Map<String, String> testKeys(MetaStore store) {
+    return threads.await(store.range(KeyRange.prefix("test/"))).entries().stream()
+        .collect(Collectors.toMap(KeyValue::key, entry -> Sha256.hex(entry.value())));
+  }
+
+  private MetaStore copyOfMeta() {
+    MetaStore copy = newMeta();
+    threads
+        .await(meta.range(KeyRange.ALL))
+        .entries()
+        .forEach(entry -> threads.await(copy.txn(Txn.put(entry.key(), entry.value()))));
+    return copy;
+  }
+
+  @Test
+  void checkpointEqualsTheMetadataAcrossScansAndStaysBounded() {
+    Rng rng = new Rng(7);
+    // Several pages, so that changes fall between the reads of a scan.
+    for (int i = 0; i < 1500; i++) {
+      put("test/" + i, Integer.toString(i % 10).repeat(8000));
+    }
+    StoreGuard guard = start();
+    Set<Long> scans = new TreeSet<>();
+    for (int round = 0; round < 900; round++) {
+      CompletableFuture<Void> running = guard.checkpoint();
+      meta.txn(Txn.delete("test/" + rng.nextInt(1600)));
+      put("test/" + rng.nextInt(1600), "round " + round);
+      threads.await(running.thenCompose(_ -> guard.checkpoint()));
+      CheckpointObjects.Name latest = checkpoint.latest().orElseThrow();
+      if (scans.add(latest.first()) || round % 300 == 0) {
+        Map<String, String> stored = new TreeMap<>();
+        checkpoint
+            .read(latest)
+            .subMap("test/", "test0")
+            .forEach((key, value) -> stored.put(key, Sha256.hex(value)));
+        assertThat(stored).isEqualTo(testKeys(meta));
+      }
+    }
+    guard.close();
+
+    assertThat(scans).hasSizeGreaterThan(3);
+    assertThat(checkpoint.list()).hasSizeLessThan(450);
+    assertThat(testKeys(recover(newMeta()))).isEqualTo(testKeys(meta));
+  }
+
+  @Test
+  void idleCoordinatorUploadsNothing() {
+    start();
+    List<ObjectStat> before = objects.list("");
+    put(Tso.TIMESTAMP_KEY, "1");
+
+    threads.advance(Duration.ofHours(1));
+
+    assertThat(objects.list("")).isEqualTo(before);
+  }
+
+  @Test
+  void changesAndDeletionsWaitForTheObjectStore() {
+    StoreGuard guard = start();
+    isBucketDown = true;
+    put("test/a", "1");
+    CompletableFuture<Void> stored = guard.checkpoint();
+    CompletableFuture<Void> deletion = guard.beforeDelete();
+    threads.advance(PATIENCE);
+    assertThat(stored).isNotDone();
+    assertThat(deletion).isCompletedExceptionally();
+
+    isBucketDown = false;
+    threads.await(stored, PATIENCE);
+
+    assertThat(checkpoint.read(checkpoint.latest().orElseThrow())).containsKey("test/a");
+  }
+
+  @Test
+  void copyThatLacksOnlyTheLastChangeIsRejectedAndRecovered() {
+    StoreGuard guard = start();
+    put("test/deleted", "1");
+    MetaStore snapshot = copyOfMeta();
+    threads.await(meta.txn(Txn.delete("test/deleted")));
+    commit(guard, "test/added");
+    guard.close();
+    meta = snapshot;
+    String prefix = SETTINGS.coord().coord().channels().prefix();
+    StoreCheck check =
+        new StoreCheck(
+            snapshot,
+            () -> wal.identity(prefix),
+            () -> objects,
+            Runnable::run,
+            /* standalone= */ false);
+    Set<StoreCheck.Witness> all = Set.of(StoreCheck.Witness.values());
+    assertThatThrownBy(() -> threads.await(check.verify(all)))
+        .hasMessageContaining("older than its checkpoint");
+
+    assertThat(testKeys(recover(snapshot))).containsOnlyKeys("test/added");
+
+    threads.await(check.verify(all));
+    assertThat(threads.await(recovery(snapshot).plan(), PATIENCE)).isEmpty();
+  }
+
+  @Test
+  void formerMetadataIsRejectedAfterARecoveryAndCannotReplaceItsCheckpoint() {
+    StoreGuard former = start();
+    // The coordinator is cut off from the bucket, unlike the recovery.
+    isBucketDown = true;
+    MetaStore recovered = newMeta();
+    MetadataRecovery recovery =
+        new MetadataRecovery(
+            new StoreGuard.Stores(recovered, wal, objects, /* standalone= */ false, _ -> {}),
+            SETTINGS,
+            threads,
+            _ -> {});
+    threads.await(
+        recovery.plan().thenCompose(plan -> recovery.apply(plan.orElseThrow())), PATIENCE);
+
+    isBucketDown = false;
+    threads.advance(Duration.ofSeconds(10));
+
+    assertThat(faults).singleElement().asString().contains("the metadata is older");
+    assertThatThrownBy(() -> threads.await(former.checkpoint())).hasMessageContaining("closed");
+    assertThat(threads.await(recovery(recovered).plan(), PATIENCE)).isEmpty();
+  }
+
+  @Test
+  void deletedCheckpointIsWrittenAgain() {
+    StoreGuard guard = start();
+    commit(guard, "test/a");
+
+    objects.deleteAll(ObjectKeys.CHECKPOINT);
+    threads.advance(Duration.ofSeconds(10));
+    guard.close();
+
+    assertThat(testKeys(recover(newMeta()))).containsOnlyKeys("test/a");
+  }
+
+  @Test
+  void damagedCheckpointIsWrittenAgainOnRequestOrWithinAnHour() {
+    StoreGuard guard = start();
+    commit(guard, "test/a");
+    objects.put(checkpoint.list().getFirst().key(), new byte[7]);
+    guard.verifyCheckpoint();
+    threads.advance(Duration.ofSeconds(10));
+    commit(guard, "test/b");
+    checkpoint.verify(checkpoint.latest().orElseThrow());
+
+    objects.delete(checkpoint.list().getFirst().key());
+    threads.advance(Duration.ofMinutes(61));
+    guard.close();
+
+    assertThat(testKeys(recover(newMeta()))).containsOnlyKeys("test/a", "test/b");
+  }
+
+  @Test
+  void refusesToDeleteTheKeysOfAnotherApplication() {
+    start().close();
+    meta = newMeta();
+    put("session/rootcoord", "{}");
+
+    assertRefused(meta, "session/rootcoord");
+  }
+
+  @Test
+  void refusesWhileACoordinatorOrAnyProcessIsRunning() {
+    StoreGuard guard = start();
+    assertRefused(newMeta(), "a coordinator is using the object store");
+    guard.close();
+
+    meta = newMeta();
+    Session.Member member = new Session.Member(new NodeId(1), List.of(Role.PROXY), "10.0.0.7:1");
+    threads.await(meta.txn(Txn.put("session/node/1", WireJson.write(member))));
+    assertRefused(meta, "the process at 10.0.0.7:1");
+  }
+
+  @Test
+  void refusesToReplaceTheMetadataOfAnotherDeployment() {
+    start().close();
+    meta = newMeta();
+    threads.await(
+        meta.txn(
+            Txn.put(
+                IdentityRecord.KEY,
+                new IdentityRecord(7, 1, 1, /* keepsOrphans= */ false, ClusterVersion.LATEST)
+                    .encode())));
+
+    assertRefused(meta, "another deployment");
+  }
+
+  @Test
+  void refusesAMissingOrDamagedCheckpoint() {
+    assertRefused(newMeta(), "no metadata checkpoint");
+    StoreGuard guard = start();
+    commit(guard, "test/a");
+    commit(guard, "test/b");
+    guard.close();
+    String middle = checkpoint.list().get(1).key();
+
+    byte[] content = objects.get(middle);
+    content[content.length / 2] ^= 1;
+    objects.put(middle, content);
+    assertRefused(newMeta(), middle + " of the metadata checkpoint is corrupt");
+    objects.delete(middle);
+    assertRefused(newMeta(), "is missing");
+  }
+
+  @Test
+  void planNamesACheckpointThatLacksItsLastObjectsAndAMissingWal() {
+    StoreGuard guard = start();
+    threads.await(guard.beforeDelete(), PATIENCE);
+    guard.close();
+    WalBackend intact = wal;
+    wal = new MemoryWal();
+    assertThat(threads.await(recovery(newMeta()).plan(), PATIENCE).orElseThrow().mismatch())
+        .contains("the WAL is missing");
+
+    wal = intact;
+    objects.delete(checkpoint.latest().orElseThrow().key());
+
+    assertThat(threads.await(recovery(newMeta()).plan(), PATIENCE).orElseThrow().mismatch())
+        .contains("the metadata is older than the object store");
+  }
+}
