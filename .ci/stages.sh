@@ -242,6 +242,8 @@ stage_faults() {
     coordinator-both-roles streamingnode-to-kafka streamingnode-blocked-sequencer querynode-from-streamingnode proxy-to-streamingnode
   run_python 3 test/scripts/outages.py --seed "$seed" --seconds 20 etcd-killed
   run_python 3 test/scripts/nodes.py --seed "$seed" --limit 15 kill-leader stop-other both_s3-leader stop-etcd
+  run_python 3 test/scripts/lost_metadata.py --seed "$seed" --rounds 4
+  run_python 3 test/scripts/lost_metadata.py --seed "$seed" --rounds 1 --set mq.type=kafka
 }
 
 ## Long, or if the packaging differs from commit $CI_BASE: external projects that embed the shaded artifacts

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Compares the WAL in the object store with Kafka, in a local cluster whose MinIO is behind a proxy that delays every request.
 
-Kafka has one broker and no delay. Measures an idle cluster, a serial writer, Strong reads beside it, 100 writers and a bulk
-load. Needs Linux, numpy, pymilvus, and the stores of `elanus cluster`, with MinIO on the PATH.
+Kafka has one broker and no delay. Measures an idle cluster, a serial writer, Strong reads beside it, 100 writers, 16 writers on
+one collection and on 16, and a bulk load. Needs Linux, numpy, pymilvus, and the stores of `elanus cluster`, with MinIO on the PATH.
 """
 import contextlib
 import itertools
@@ -79,6 +79,21 @@ class Bench:
         latencies = Latencies(each for run in runs for each in run.result())
         report("100 writers", shape=self.shape, **latencies.summary(), requests_per_s=self.requests(since))
 
+    def many_collections(self):
+        def write(name):
+            return self.repeat(lambda: self.client.insert(name, [next(self.keys)], version=1))
+
+        names = [f"small_{number}" for number in range(16)]
+        for name in names:
+            self.client.create(name)
+            self.client.index_and_load(name, replicas=1)
+        wait_for("the collections to load", lambda: all(map(self.client.is_loaded, names)), TIMEOUT_S)
+        for targets in [["small"] * 16, names] * 3:
+            with ThreadPoolExecutor(16) as pool:
+                since, latencies = time.time(), Latencies(each for run in pool.map(write, targets) for each in run)
+            report("16 writers", shape=self.shape, collections=len(set(targets)), writes_per_s=len(latencies) / (time.time() - since),
+                   **latencies.summary(), requests_per_s=self.requests(since))
+
     def bulk(self, batch_rows, clients):
         fields = [schema_pb2.FieldSchema(name="id", data_type=schema_pb2.Int64, is_primary_key=True, autoID=True),
                   schema_pb2.FieldSchema(name="vector", data_type=schema_pb2.FloatVector, type_params=pairs(dim=DIM))]
@@ -113,6 +128,7 @@ def measure(shape, options):
         bench.idle()
         bench.concurrent()
         bench.serial()
+        bench.many_collections()
         for _ in range(2):  # Warms up.
             bench.bulk(batch_rows=1000, clients=16)
         for batch_rows, clients in (1000, 4), (1000, 16), (10_000, 4), (10_000, 8):

@@ -14,7 +14,7 @@ from harness.cli import run_script, workspace_parser
 from harness.client import Client
 from harness.cluster import PORT, TWO_OF_EACH, Cluster
 from harness.network import Namespaces
-from harness.process import STARTUP_SECONDS, Process, wait_for
+from harness.process import STARTUP_SECONDS, busy_processes, wait_for
 from harness.workload import Table, Workload, print_errors
 
 CALL_TIMEOUT_SECONDS = 10
@@ -163,14 +163,6 @@ def endure(cluster, workload, faults, seconds):
     workload.verify()
     if evicted or unready:
         raise Failure(f"evicted: {evicted}; unready: {sorted(unready)}")
-
-
-@contextlib.contextmanager
-def busy_processes(directory, count):
-    with contextlib.ExitStack() as stack:
-        for _ in range(count):
-            stack.enter_context(Process(["sh", "-c", "while :; do :; done"], directory / "busy.log"))
-        yield
 
 
 @scenario(1200)

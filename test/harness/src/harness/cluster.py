@@ -104,7 +104,7 @@ class Cluster(Workspace):
         self.network = network
         self.secret = secrets.token_hex(16)
         self.add_etcd(store_replicas)
-        self.add_kafka(0 if "node" in roles or "mq.type=object" in settings else store_replicas)
+        self.add_kafka(0 if ("node" in roles and "mq.type=kafka" not in settings) or "mq.type=object" in settings else store_replicas)
         configure_s3(self.add("s3", 1)[0], self.secret)
         for role, count in roles.items():
             for process in self.add(role, count):
@@ -171,10 +171,10 @@ class Cluster(Workspace):
             process.environment["ELANUS_KAFKA_BROKERLIST"] = self.endpoints("kafka")
 
     def add_balancer(self):
-        [balancer], [first, second, *_] = self.add("haproxy", 1), self.of("proxy")
+        [balancer], proxies = self.add("haproxy", 1), self.of("proxy")
         balancer.command = [find_program("haproxy")[1], "-db", "-f", ROOT / "deploy/haproxy.cfg"]
-        balancer.environment = {"LISTEN": self.endpoints("haproxy"), "PROXY_1": first.address, "PROXY_2": second.address,
-                                "CLIENT_PORT": str(PORT), "MANAGEMENT_PORT": str(MANAGEMENT_PORT)}
+        balancer.environment = {"LISTEN": self.endpoints("haproxy"), "CLIENT_PORT": str(PORT), "MANAGEMENT_PORT": str(MANAGEMENT_PORT)}
+        balancer.environment |= {f"PROXY_{number}": proxy.address for number, proxy in enumerate(proxies, 1)}
         return balancer
 
     def start(self, except_for=()):

@@ -7,7 +7,7 @@ the writes can explain, so every violation is real.
 import math
 import time
 from collections import defaultdict
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 
@@ -74,6 +74,13 @@ class History:
     def count(self, keys, call, staleness=0):
         start = time.monotonic() - staleness
         self.reads.append(Count(keys, call(), start, time.monotonic()))
+
+    def copy(self):
+        """Returns the operations so far, which can be checked while threads keep recording."""
+        copied = History(self.name)
+        copied.reads = list(self.reads)  # First, so that every write that they have seen is included.
+        copied.writes = [replace(write) for write in list(self.writes)]
+        return copied
 
     def violations(self):
         versions = defaultdict(lambda: [Version(None, -math.inf, -math.inf)])

@@ -144,6 +144,14 @@ class Process:
             self.child.wait()
 
 
+@contextlib.contextmanager
+def busy_processes(directory, count):
+    with contextlib.ExitStack() as stack:
+        for _ in range(count):
+            stack.enter_context(Process(["sh", "-c", "while :; do :; done"], directory / "busy.log"))
+        yield
+
+
 class Workspace:
     """A temporary directory and its `processes`. Leaving the `with` block kills them, and keeps the directory after a failure."""
 
