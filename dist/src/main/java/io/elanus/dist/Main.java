@@ -71,14 +71,13 @@ public final class Main {
         };
     if (client.isPresent()) {
       Logging.toConsole();
-      boolean isTerminal =
-          Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent();
+
       return ClientCommands.run(
           command,
           client.get(),
           rest,
           new ClientCommands.Host(
-              System.out, System.err, isTerminal, environment, ShutdownSignal::closing));
+              System.out, System.err, isTerminal(), environment, ShutdownSignal::closing));
     }
     Optional<ServerKind> server = ServerKind.of(command);
     if (server.isPresent()) {
@@ -155,5 +154,10 @@ public final class Main {
     try (InputStream in = Main.class.getResourceAsStream(name)) {
       return in == null ? "" : new String(in.readAllBytes(), StandardCharsets.UTF_8).strip();
     }
+  }
+
+  /// Returns whether a user can answer a question.
+  static boolean isTerminal() {
+    return Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent();
   }
 }

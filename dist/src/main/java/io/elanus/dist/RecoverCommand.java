@@ -10,7 +10,6 @@ import io.elanus.server.config.StartupException;
 import io.elanus.server.identity.MetadataRecovery;
 import io.elanus.server.identity.StoreGuard;
 import io.elanus.server.node.StorageBackends;
-import java.io.Console;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
@@ -37,7 +36,7 @@ final class RecoverCommand {
 
   private RecoverCommand() {}
 
-  /// Returns 0 if the metadata is up to date afterwards, and otherwise 1.
+  /// Returns 0 if the metadata is up to date afterwards and no damage was found, and otherwise 1.
   static int run(List<String> args) throws StartupException {
     List<String> rest = args.stream().filter(arg -> !arg.equals("--yes")).toList();
     Optional<ServerOptions> options = ServerOptions.parse(ServerKind.NODE, "recover", rest);
@@ -95,7 +94,7 @@ final class RecoverCommand {
         Terminal.count(plan.replacedKeys(), "key"));
     System.out.println(
         plan.mismatch() == null
-            ? "  No acknowledged change is lost. The cluster replays its unflushed writes from the WAL."
+            ? "  The cluster replays its unflushed writes from the WAL. No acknowledged change is lost unless that is damaged."
             : "  WARNING: the cluster will not start on the restored metadata, because "
                 + plan.mismatch()
                 + ".");
@@ -104,13 +103,19 @@ final class RecoverCommand {
           "Nothing was changed. Check mq.type, kafka.brokerList and msgChannel.chanNamePrefix.cluster. If they are right, add --set elanus.storage.forceStart=true, and force the first start too; that loses data.");
       return false;
     }
-    boolean isInteractive =
-        Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent();
-    if (!isConfirmed && !(isInteractive && RepairCommand.isConfirmed("recover"))) {
+
+    if (!isConfirmed && !(Main.isTerminal() && RepairCommand.isConfirmed("recover"))) {
       System.out.println("Nothing was changed. To recover, add --yes.");
       return false;
     }
-    recovery.apply(plan).join();
+    List<String> damage = recovery.apply(plan).join();
+    if (!damage.isEmpty()) {
+      System.out.println("Restored the metadata, but the WAL is damaged:");
+      damage.forEach(problem -> System.out.println("  " + Terminal.printable(problem)));
+      System.out.println(
+          "Start the cluster as usual. Its unreadable writes are lost unless you bring them back; 'elanus repair' gives them up.");
+      return false;
+    }
     System.out.println(
         plan.mismatch() == null
             ? "Recovered. Start the cluster, and run 'elanus verify'."

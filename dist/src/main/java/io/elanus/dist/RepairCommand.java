@@ -1,5 +1,6 @@
 package io.elanus.dist;
 
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.SystemClock;
 import io.elanus.cli.Command;
@@ -132,6 +133,7 @@ final class RepairCommand implements Command {
   /// A coordinator responds only after its repairs, so errors are expected meanwhile.
   private static void awaitSuccessor(ApiClient client, JsonNode term) {
     Deadline end = Deadline.after(SystemClock.INSTANCE, MAX_REPAIR_TIME);
+    String lastError = "";
     while (!end.hasPassed(SystemClock.INSTANCE)) {
       ApiClient.pause(POLL_INTERVAL);
       try {
@@ -139,10 +141,14 @@ final class RepairCommand implements Command {
           return;
         }
       } catch (CommandException e) {
-        // Try again.
+        if (e.is(ErrorCode.NEED_AUTHENTICATE) || e.is(ErrorCode.PRIVILEGE_NOT_PERMITTED)) {
+          throw e;
+        }
+        lastError = ". The last error was: " + e.getMessage();
       }
     }
-    throw new CommandException("no coordinator has finished the repair; see their logs");
+    throw new CommandException(
+        "no coordinator has finished the repair; see their logs" + lastError);
   }
 
   /// Prints the result of a second verification. The first one has not read the compaction inputs

@@ -35,6 +35,7 @@ import io.elanus.server.config.NodeSettings;
 import io.elanus.wire.codec.WireJson;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -98,6 +99,11 @@ public final class MetadataRecovery {
   private SortedMap<String, byte[]> entries = new TreeMap<>();
   private long number;
 
+  /// Until when the last challenge shows that the cluster is stopped.
+  private Deadline knownStopped;
+
+  private final List<String> damage = new ArrayList<>();
+
   /// Creates a recovery that reports each of its steps to `progress`.
   public MetadataRecovery(
       StoreGuard.Stores stores, NodeSettings settings, Threads threads, Consumer<String> progress) {
@@ -109,6 +115,7 @@ public final class MetadataRecovery {
     this.objects = new CheckpointObjects(stores.objects());
     this.blocking = threads.blocking("store/recovery");
     this.scheduler = Scheduler.on(threads, blocking);
+    this.knownStopped = Deadline.after(threads.clock(), Duration.ZERO);
   }
 
   /// Reads the checkpoint once the cluster has proved to be stopped. It changes nothing.
@@ -120,7 +127,7 @@ public final class MetadataRecovery {
     return Futures.submit(blocking, this::latest)
         .thenCompose(last ->
             requireOwnOrEmpty()
-                .thenCompose(_ -> requireStopped(last))
+                .thenCompose(_ -> requireStopped(last.number()))
                 .thenCompose(_ -> isUpToDate(last))
                 .thenComposeAsync(
                     isUpToDate ->
@@ -179,7 +186,7 @@ public final class MetadataRecovery {
 
   /// The cluster may be using another metadata store, so its coordinator is asked through the
   /// object store.
-  private CompletableFuture<Void> requireStopped(CheckpointObjects.Name last) {
+  private CompletableFuture<Void> requireStopped(long lastNumber) {
     progress.accept(
         "checking for %d s that the cluster is stopped".formatted(CHALLENGE_TIME.toSeconds()));
     ObjectStore store = stores.objects();
@@ -189,9 +196,10 @@ public final class MetadataRecovery {
         .thenCompose(_ -> awaitAnswer(end))
         .thenAcceptAsync(
             _ -> {
-              if (!store.delete(CheckpointObjects.CHALLENGE) || !latest().equals(last)) {
+              if (!store.delete(CheckpointObjects.CHALLENGE) || latest().number() != lastNumber) {
                 throw running("a coordinator is using the object store");
               }
+              knownStopped = Deadline.after(threads.clock(), MetadataCheckpointer.POLL_INTERVAL);
             },
             blocking)
         .thenCompose(_ -> requireNoSession());
@@ -290,7 +298,9 @@ public final class MetadataRecovery {
 
   /// Replaces the content of the metadata store as announced in `plan`, the result of [#plan].
   /// Fails as that does if the cluster has been started since.
-  public CompletableFuture<Void> apply(Plan plan) {
+  ///
+  /// @return the damage that was found at the ends of the logs, which needs a repair
+  public CompletableFuture<List<String>> apply(Plan plan) {
     Map<String, byte[]> last = new TreeMap<>();
     last.put(IdentityRecord.KEY, Objects.requireNonNull(entries.remove(IdentityRecord.KEY)));
     last.put(FencedStore.TERM_KEY, WireJson.write(removeNumber(FencedStore.TERM_KEY) + MARGIN));
@@ -301,9 +311,8 @@ public final class MetadataRecovery {
         Session.ID_OFFSET_KEY,
         WireJson.write(Math.max(nowMs, removeNumber(Session.ID_OFFSET_KEY) + MARGIN)));
     Map<PChannel, Long> terms = raiseChannelTerms(nowMs);
-    progress.accept("writing " + entries.size() + " keys");
-    return CompletableFuture.runAsync(this::requireSameCheckpoint, blocking)
-        .thenCompose(_ -> requireNoSession())
+    return requireStillStopped()
+        .thenRun(() -> progress.accept("writing " + entries.size() + " keys"))
         .thenCompose(_ -> meta.txn(Txn.builder().deletePrefix("").build()))
         .thenCompose(_ -> putAll(meta, entries))
         .thenCompose(_ ->
@@ -321,7 +330,16 @@ public final class MetadataRecovery {
               WireJson.write(HybridTs.max(HybridTs.max(ids, ids.atMs(nowMs)), bound).value()));
           return putAll(meta, last);
         })
-        .thenCompose(_ -> plan.mismatch() == null ? outdateEarlierMetadata() : Futures.done());
+        .thenCompose(_ -> plan.mismatch() == null ? outdateEarlierMetadata() : Futures.done())
+        .thenApply(_ -> List.copyOf(damage));
+  }
+
+  /// While the operator read the plan, a cluster that was cut off may have regained the bucket.
+  private CompletableFuture<Void> requireStillStopped() {
+    return knownStopped.hasPassed(threads.clock())
+        ? requireStopped(number)
+        : CompletableFuture.runAsync(this::requireSameCheckpoint, blocking)
+            .thenCompose(_ -> requireNoSession());
   }
 
   private void requireSameCheckpoint() {
@@ -391,10 +409,7 @@ public final class MetadataRecovery {
               && error.code() != ErrorCode.IO_KEY_NOT_FOUND) {
             throw error;
           }
-          progress.accept(
-              "warning: "
-                  + error.getMessage()
-                  + ". Run 'elanus repair' once the cluster has started");
+          damage.add(String.valueOf(error.getMessage()));
           return HybridTs.ZERO;
         });
   }

@@ -8,9 +8,13 @@ import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.id.PChannel;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.engine.log.memory.MemoryWal;
+import io.elanus.engine.log.object.ObjectWal;
+import io.elanus.engine.log.object.ObjectWalConfig;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
@@ -331,5 +335,41 @@ final class MetadataRecoveryTest {
 
     assertThat(threads.await(recovery(newMeta()).plan(), PATIENCE).orElseThrow().mismatch())
         .contains("the metadata is older than the object store");
+  }
+
+  @Test
+  void reportsALogThatCannotBeRead() {
+    wal = new ObjectWal(objects, meta, threads, new ObjectWalConfig(20));
+    start().close();
+    PChannel pchannel = PChannel.of(SETTINGS.coord().coord().channels().prefix(), 1);
+    threads.await(wal.open(pchannel, 1, WalOpenOptions.DEFAULT));
+    String manifest = objects.list("wal/" + pchannel.name() + "/manifests/").getFirst().key();
+    objects.put(manifest, new byte[100]);
+    MetaStore target = newMeta();
+    wal = new ObjectWal(objects, target, threads, new ObjectWalConfig(20));
+    MetadataRecovery recovery = recovery(target);
+
+    List<String> damage =
+        threads.await(
+            recovery.plan().thenCompose(plan -> recovery.apply(plan.orElseThrow())), PATIENCE);
+
+    assertThat(damage).singleElement().asString().contains(manifest, "is corrupt");
+  }
+
+  @Test
+  void challengesAgainIfThePlanHasWaitedForItsConfirmation() {
+    start().close();
+    MetaStore target = newMeta();
+    MetadataRecovery recovery = recovery(target);
+    MetadataRecovery.Plan plan = threads.await(recovery.plan(), PATIENCE).orElseThrow();
+    threads.advance(Duration.ofMinutes(1));
+
+    CompletableFuture<?> applied = recovery.apply(plan);
+    threads.advance(Duration.ofSeconds(3));
+    objects.delete(CheckpointObjects.CHALLENGE); // As a coordinator that has regained the bucket.
+
+    assertThatThrownBy(() -> threads.await(applied, PATIENCE))
+        .hasMessageContaining("still running");
+    assertThat(threads.await(target.range(KeyRange.ALL)).entries()).isEmpty();
   }
 }

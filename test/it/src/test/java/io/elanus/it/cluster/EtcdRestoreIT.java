@@ -23,6 +23,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("deadline")
 class EtcdRestoreIT {
 
+  /// A running coordinator can notice this before it compares the identities.
+  private static final String OUTDATED_CHECKPOINT = "the metadata is older than its checkpoint";
+
   private static final int ROWS = 10;
 
   /// Orphans are deleted within two seconds, and sessions survive a restart of etcd.
@@ -91,7 +94,8 @@ class EtcdRestoreIT {
       // The coordinator keeps its lease, and is about to delete what the snapshot needs.
       rest.postOk("collections/drop", "{'collectionName':'first'}");
       services.etcd().restore(older);
-      assertRefuses(coordinator, "the metadata is older than");
+      assertRefuses(
+          coordinator, OUTDATED_CHECKPOINT, "the metadata is older than the object store");
     }
     cluster.close();
     assertThat(listObjects()).containsAll(objects);
@@ -110,7 +114,7 @@ class EtcdRestoreIT {
 
       services.etcd().restore(null);
       objects = listObjects();
-      assertRefuses(coordinator, "the metadata is");
+      assertRefuses(coordinator, OUTDATED_CHECKPOINT, "the metadata is missing");
     }
     assertThat(listObjects()).containsAll(objects);
   }
@@ -131,8 +135,10 @@ class EtcdRestoreIT {
     return new RestClient("http://127.0.0.1:" + proxy.clientPort());
   }
 
-  private static void assertRefuses(Member member, String reason) throws Exception {
-    assertThat(member.awaitFailure()).contains(reason, "etcd.rootPath", "'elanus recover'");
+  private static void assertRefuses(Member member, String... reasons) throws Exception {
+    assertThat(member.awaitFailure())
+        .containsAnyOf(reasons)
+        .contains("etcd.rootPath", "'elanus recover'");
   }
 
   /// Lists the segment files in the directory of the S3 server.

@@ -73,20 +73,33 @@ final class DownloadCache {
     return task;
   }
 
+  /// Caches the records of an object that this process has uploaded.
+  void put(String key, List<WalRecord> records) {
+    FutureTask<List<WalRecord>> task = new FutureTask<>(() -> records);
+    task.run();
+    retain(key, task, records);
+  }
+
   private List<WalRecord> run(String key, Supplier<List<WalRecord>> download) {
     List<WalRecord> records = List.of();
     try {
       records = download.get();
       return records;
     } finally {
-      finish(key, records.stream().mapToLong(each -> each.length() + RECORD_BYTES).sum());
+      finish(key, records);
     }
   }
 
-  /// Retains a download, unless it has failed and therefore has no bytes.
-  private synchronized void finish(String key, long size) {
-    FutureTask<List<WalRecord>> task = Objects.requireNonNull(running.remove(key));
+  private synchronized void finish(String key, List<WalRecord> records) {
+    retain(key, Objects.requireNonNull(running.remove(key)), records);
+  }
+
+  /// Retains a task, unless it has failed and therefore has no records.
+  private synchronized void retain(
+      String key, FutureTask<List<WalRecord>> task, List<WalRecord> records) {
+    long size = records.stream().mapToLong(each -> each.length() + RECORD_BYTES).sum();
     if (size > 0 && size <= maxBytes) {
+      evict(key);
       retained.put(key, new Retained(task, size));
       bytes += size;
       while (bytes > maxBytes) {

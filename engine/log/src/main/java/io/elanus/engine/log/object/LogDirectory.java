@@ -143,7 +143,12 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
     List<Entry> manifests = list("manifests/");
     return manifests.isEmpty()
         ? Manifest.NONE
-        : Manifest.decode(read(manifests.getLast().key, 0).records().getFirst().view());
+        : Manifest.decode(read(manifests.getLast().key, 0).records());
+  }
+
+  /// Returns the highest epoch that has a manifest, or 0. It takes one request.
+  long latestEpoch() {
+    return list("manifests/").stream().mapToLong(Entry::epoch).max().orElse(0);
   }
 
   /// Like [#readManifest], but derives a missing or corrupt manifest from the keys of the records.
@@ -170,12 +175,12 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
     }
     MessageId known =
         epochs.lastKey() == 0 ? MessageId.NONE : LogObject.idOf(epochs.lastKey() - 1, 0);
-    return new Manifest(epochs.firstKey(), known, epochs);
+    return new Manifest(epochs.firstKey(), known, epochs, /* term= */ 0);
   }
 
   void write(Manifest manifest) {
     String key = root() + "manifests/" + digits(manifest.epoch()) + "-" + digits(manifest.start());
-    objects.put(key, LogObject.encode(key, /* acknowledged= */ -1, List.of(manifest.encode())));
+    objects.put(key, LogObject.encode(key, /* acknowledged= */ -1, manifest.encode()));
   }
 
   /// Returns the last record of the epoch of `former`, which has been fenced: that of the last

@@ -44,10 +44,14 @@ final class LogPacker {
   }
 
   /// Starts the largest pack that the object `sequence` completes, if there is one.
-  void onAcknowledged(long sequence, long objectBytes) {
+  void onAcknowledged(long sequence, String key, byte[] content) {
+    if (content.length <= MAX_BYTES / SPANS[0]) {
+      // Downloading each object again would double the requests of small writes.
+      deps.packingCache().put(key, LogObject.decode(key, sequence, content).records());
+    }
     int span = 0;
     for (int level = 0; level < SPANS.length; level++) {
-      bytes[level] += objectBytes;
+      bytes[level] += content.length;
       if ((sequence + 1) % SPANS[level] == 0) {
         span = bytes[level] <= MAX_BYTES ? SPANS[level] : span;
         bytes[level] = 0;
@@ -85,10 +89,9 @@ final class LogPacker {
   /// Returns no records if they are too large, as those of the previous writer can be.
   private List<WalRecord> read(long first, long last) {
     List<WalRecord> records = new ArrayList<>();
-    DownloadCache uncached =
-        new DownloadCache(deps.scheduler(), deps.blocking(), /* maxBytes= */ 0);
+
     try (WalReader reader =
-        new ObjectLogReader(log, directory, uncached, LogObject.idOf(first, 0), last)) {
+        new ObjectLogReader(log, directory, deps.packingCache(), LogObject.idOf(first, 0), last)) {
       long total = 0;
       while (total <= MAX_BYTES) {
         List<WalRecord> batch = reader.readBatch(/* maxBytes= */ 1 << 20);

@@ -1,7 +1,9 @@
 package io.elanus.engine.log.object;
 
 import io.elanus.base.id.MessageId;
+import io.elanus.engine.log.WalRecord;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -14,9 +16,10 @@ import java.util.TreeMap;
 /// @param last the last record that was acknowledged at the time, or [MessageId#NONE]
 /// @param epochs the epochs by the sequence number of their first object. Each ends where the next
 ///   begins, and the last is the writer's own.
-record Manifest(long start, MessageId last, NavigableMap<Long, Long> epochs) {
+/// @param term the writer's term, or 0 if it is unknown
+record Manifest(long start, MessageId last, NavigableMap<Long, Long> epochs, long term) {
   /// Stands for a log that has never been opened.
-  static final Manifest NONE = new Manifest(0, MessageId.NONE, new TreeMap<>());
+  static final Manifest NONE = new Manifest(0, MessageId.NONE, new TreeMap<>(), 0);
 
   /// Returns the writer's epoch, or 0 for [#NONE].
   long epoch() {
@@ -28,26 +31,31 @@ record Manifest(long start, MessageId last, NavigableMap<Long, Long> epochs) {
     return Objects.requireNonNull(epochs.floorEntry(sequence)).getValue();
   }
 
-  /// Ends the last epoch with the record `end`, and begins the next.
-  Manifest continuedBy(long epoch, MessageId end) {
+  /// Ends the last epoch with the record `end`, and begins that of `writer`.
+  Manifest continuedBy(Fence writer, MessageId end) {
     NavigableMap<Long, Long> continued = new TreeMap<>(epochs);
-    continued.put(LogObject.sequenceOf(end) + 1, epoch);
-    return new Manifest(start, end, continued);
+    continued.put(LogObject.sequenceOf(end) + 1, writer.epoch());
+    return new Manifest(start, end, continued, writer.term());
   }
 
   Manifest truncatedTo(long sequence, MessageId end) {
-    return new Manifest(sequence, end, new TreeMap<>(epochs.tailMap(epochs.floorKey(sequence))));
+    return new Manifest(
+        sequence, end, new TreeMap<>(epochs.tailMap(epochs.floorKey(sequence))), term);
   }
 
-  ByteBuffer encode() {
+  /// The term is a record of its own, which earlier releases neither write nor read.
+  List<ByteBuffer> encode() {
     ByteBuffer out = ByteBuffer.allocate(2 * Long.BYTES * (1 + epochs.size()));
     out.putLong(start).putLong(last.value());
     epochs.forEach((first, epoch) -> out.putLong(first).putLong(epoch));
-    return out.flip();
+    return List.of(out.flip(), ByteBuffer.allocate(Long.BYTES).putLong(0, term));
   }
 
-  static Manifest decode(ByteBuffer in) {
-    Manifest manifest = new Manifest(in.getLong(), new MessageId(in.getLong()), new TreeMap<>());
+  static Manifest decode(List<WalRecord> records) {
+    ByteBuffer in = records.getFirst().view();
+    long term = records.size() > 1 ? records.get(1).view().getLong() : 0;
+    Manifest manifest =
+        new Manifest(in.getLong(), new MessageId(in.getLong()), new TreeMap<>(), term);
     while (in.hasRemaining()) {
       manifest.epochs.put(in.getLong(), in.getLong());
     }

@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
 
 /// A writer's handle to a log in the object store. Records collect in an object until the
 /// [UploadBudget] or their size allows its upload. They are acknowledged once that object and all
-/// earlier ones are stored, and the [Fence] has held afterwards (rule W-19).
+/// earlier ones are stored, and the [Fence] and the [EpochLease] have held afterwards (rule W-19).
 ///
 /// A key always gets the same bytes, so a failed upload is simply repeated. That goes on for as
 /// long as the handle is open and not fenced: a log that failed could not be reopened while a store
@@ -82,14 +82,18 @@ final class ObjectLog implements WalLog {
   private static final ExponentialBackoff REPEAT =
       new ExponentialBackoff(Duration.ofSeconds(1), Duration.ofSeconds(4));
 
-  /// The executors, budget and cache that all logs of a backend share.
+  /// The executors, budget and caches that all logs of a backend share.
+  ///
+  /// @param packingCache has the objects that were just uploaded. Readers do not use it, so that
+  ///   they notice damage.
   record Deps(
       Loop loop,
       Scheduler scheduler,
       Executor blocking,
       WorkPool packing,
       UploadBudget budget,
-      DownloadCache cache) {}
+      DownloadCache cache,
+      DownloadCache packingCache) {}
 
   private enum State {
     /// Appends are accepted.
@@ -150,6 +154,7 @@ final class ObjectLog implements WalLog {
   private final Deps deps;
   private final LogDirectory directory;
   private final Fence fence;
+  private final EpochLease lease;
   private final PackIndex packs;
   private final LogPacker packer;
   private final ArrayDeque<Upload> uploads = new ArrayDeque<>();
@@ -175,6 +180,7 @@ final class ObjectLog implements WalLog {
     this.deps = deps;
     this.directory = directory;
     this.fence = fence;
+    this.lease = new EpochLease(deps, directory, fence);
     this.packs = packs;
     this.packer = new LogPacker(this, deps, directory);
     this.manifest = manifest;
@@ -287,6 +293,7 @@ final class ObjectLog implements WalLog {
       return;
     }
     upload.running++;
+    lease.renewEarly();
     long startNanos = deps.budget.nanoTime();
     reviewLater(upload, startNanos);
     CompletableFuture.runAsync(
@@ -345,8 +352,10 @@ final class ObjectLog implements WalLog {
     }
     isChecking = true;
     long stored = uploads.stream().takeWhile(Upload::isStored).count();
+    CompletableFuture<?> leased = stored == 0 ? Futures.done() : lease.check();
     fence
         .check()
+        .thenCompose(_ -> leased)
         .whenCompleteAsync((_, failure) -> onChecked(stored, failure), deps.loop.unlessClosed());
   }
 
@@ -386,7 +395,7 @@ final class ObjectLog implements WalLog {
         bytesInFlight,
         uploads.size());
     last = LogObject.idOf(upload.sequence, upload.records.size() - 1);
-    packer.onAcknowledged(upload.sequence, upload.bytes);
+    packer.onAcknowledged(upload.sequence, keyOf(upload), upload.content);
   }
 
   /// Closes the log and fails the appends in flight, whose outcome the next writer decides.

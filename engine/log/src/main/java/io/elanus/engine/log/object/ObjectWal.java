@@ -28,6 +28,7 @@ import java.util.concurrent.Executor;
 public final class ObjectWal implements WalBackend {
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
   private static final long CACHE_BYTES = 16 << 20;
+  private static final long PACKING_CACHE_BYTES = 4 << 20;
   private static final int MAX_QUEUED_PACKS = 256;
 
   private final ObjectStore objects;
@@ -51,7 +52,8 @@ public final class ObjectWal implements WalBackend {
             blocking,
             threads.pool("wal/pack", /* threads= */ 1, MAX_QUEUED_PACKS),
             budget,
-            new DownloadCache(scheduler, blocking, CACHE_BYTES));
+            new DownloadCache(scheduler, blocking, CACHE_BYTES),
+            new DownloadCache(scheduler, blocking, PACKING_CACHE_BYTES));
   }
 
   /// First lets the appends of an earlier handle of this backend complete, because fencing it would
@@ -91,13 +93,17 @@ public final class ObjectWal implements WalBackend {
       LogDirectory directory, Fence fence, WalOpenOptions options) {
     Manifest former =
         options.isRepair() ? directory.readOrRebuildManifest() : directory.readManifest();
+    if (former.term() > fence.term()) {
+      // The fence may hold nevertheless, in a metadata store that a recovery has replaced.
+      throw WalErrors.fenced(fence.pchannel(), fence.term());
+    }
     if (former.epoch() >= fence.epoch()) {
       // If the fence holds, the metadata is an earlier copy that does not know the latest epochs.
       return fence
           .check()
           .thenCompose(_ -> takeOver(directory, fence.term(), former.epoch(), options));
     }
-    Manifest manifest = former.continuedBy(fence.epoch(), directory.findLast(former, options));
+    Manifest manifest = former.continuedBy(fence, directory.findLast(former, options));
     directory.write(manifest);
     PackIndex packs = new PackIndex();
     directory.listPacks(manifest).forEach(packs::add);

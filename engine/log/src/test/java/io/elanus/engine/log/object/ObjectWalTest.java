@@ -251,7 +251,68 @@ class ObjectWalTest {
 
     await(meta.txn(Txn.put(key, copy)));
 
-    assertThat(read(write(open(2), "d"))).containsExactly("a", "b", "c", "d");
+    assertFails(() -> open(2), ErrorCode.CHANNEL_NOT_AVAILABLE);
+    assertThat(read(write(open(3), "d"))).containsExactly("a", "b", "c", "d");
+  }
+
+  /// Opens the log as a recovery does, with a fence in an empty metadata store.
+  private WalLog recover(long term) {
+    MetaStore empty = new MemoryMetaStore(threads.clock(), threads.timers());
+    return await(
+        new ObjectWal(objects, empty, threads, new ObjectWalConfig(RATE))
+            .open(CHANNEL, term, WalOpenOptions.DEFAULT));
+  }
+
+  @Test
+  void writerWhoseMetadataWasReplacedNeitherAcknowledgesNorReopens() {
+    WalLog old = write(open(1), "a");
+    List<Runnable> held = holdBack(1, 1);
+    var pending = append(old, "during the outage");
+    threads.pump();
+    WalLog recovered = write(recover(1_000), "b");
+    threads.advance(EpochLease.DURATION);
+
+    onPut = (_, put) -> put.run();
+
+    assertThat(held).isNotEmpty();
+    assertFails(() -> await(pending), ErrorCode.CHANNEL_NOT_AVAILABLE);
+    for (int term = 2; term < 6; term++) {
+      long next = term;
+      assertFails(() -> open(next), ErrorCode.CHANNEL_NOT_AVAILABLE);
+    }
+    threads.advance(EpochLease.DURATION);
+    write(recovered, "c");
+    assertThat(read(recover(2_000))).containsExactly("a", "b", "c");
+  }
+
+  @Test
+  void idleWriterWhoseMetadataWasReplacedAcknowledgesNothing() {
+    WalLog old = write(open(1), "a");
+    threads.advance(EpochLease.DURATION);
+    recover(1_000);
+
+    assertFails(() -> await(append(old, "lost")), ErrorCode.CHANNEL_NOT_AVAILABLE);
+  }
+
+  @Test
+  void manifestWithoutATermStillOpens() {
+    write(open(5), "a");
+    String key = objects.list("wal/" + CHANNEL.name() + "/manifests/").getLast().key();
+    objects.put(key, LogObject.encode(key, -1, directory.readManifest().encode().subList(0, 1)));
+
+    assertThat(directory.readManifest().term()).isZero();
+    assertThat(read(open(6))).containsExactly("a");
+  }
+
+  @Test
+  void packingDownloadsNoObjectThatWasJustUploaded() {
+    WalLog log = open(1);
+    downloads.clear();
+
+    writeNumbers(log, 0, 100);
+
+    assertThat(packs()).hasSize(3);
+    assertThat(downloads).isEmpty();
   }
 
   @Test
