@@ -359,6 +359,15 @@ class RpcConnectionTest {
         (node, context) -> node.stopImport(context, new DataNodeService.StopImport(HybridTs.ZERO)));
   }
 
+  @Test
+  void propagatesAppendCancellation() {
+    StreamingService.AppendRequest request =
+        (StreamingService.AppendRequest)
+            new RandomRecords(1).generate(StreamingService.AppendRequest.class);
+    assertCancelledRemotely(
+        StreamingService.class, (node, context) -> node.append(context, request));
+  }
+
   /// Calls a service that never responds, cancels the call, and asserts that both sides observe the
   /// cancellation.
   private <S> void assertCancelledRemotely(
