@@ -69,6 +69,14 @@ def take_over(cluster, client, tables, log):
     cluster.await_healthy()
 
 
+def print_slow_calls(workload, since):
+    """Prints when the slowest calls began, in the time of the nodes' logs."""
+    calls = [(seconds, at, worker.column) for worker in workload.workers for at, seconds in worker.latencies if at > since]
+    for seconds, at, column in sorted(calls, reverse=True)[:5]:
+        began = time.gmtime(time.time() - time.monotonic() + at)
+        print(f"    {seconds:.1f} s from {time.strftime('%H:%M:%S', began)}: {column}", flush=True)
+
+
 def small_writes(cluster, options):
     [s3], counters = cluster.of("s3"), cluster.directory / "counters"
     counters.write_bytes(bytes(24))
@@ -98,6 +106,7 @@ def small_writes(cluster, options):
         calls = [seconds for worker in workload.workers for at, seconds in worker.latencies if at > began]
         print(f"a rolling restart took {time.monotonic() - began:.0f} s and {wal_requests(log, 'GET', since).total()} downloads;"
               f" {len(workload.errors(began))} of {len(calls)} calls failed, and the longest took {max(calls):.1f} s", flush=True)
+        print_slow_calls(workload, began)
     workload.await_steady()
     errors = workload.errors(start)
     workload.tables += tables

@@ -41,6 +41,7 @@ final class LoadContext {
   final LoadConfig config;
   final ExponentialBackoff backoff;
   final LoadSlots slots;
+  final LoadSlots followerSlots;
   final Coalescer<ShardLoad> steps;
   final NodeTopology topology;
   final SegmentInventory inventory;
@@ -80,7 +81,8 @@ final class LoadContext {
     this.config = config;
     this.backoff = config.backoff();
     this.penalties = new NodePenalties(loop::nanoTime);
-    this.slots = new LoadSlots(config.loadsPerNode());
+    this.slots = new LoadSlots(config.loadsPerNode(), ShardLoad::onSlotReleased);
+    this.followerSlots = new LoadSlots(FollowerStart.PER_NODE, ShardLoad::stepNow);
     this.steps = new Coalescer<>(loop, ShardLoad::segmentCount, ShardLoad::stepNow);
     this.topology = new NodeTopology(this);
     this.inventory = new SegmentInventory(this);

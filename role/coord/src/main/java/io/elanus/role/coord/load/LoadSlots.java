@@ -5,22 +5,25 @@ import io.elanus.base.work.FairKey;
 import io.elanus.base.work.FairQueue;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
-/// Limits the number of concurrent segment loads on each QueryNode. Waiting shards take turns by
-/// database, and then by collection.
+/// Limits the number of concurrent segment loads, or follower starts, on each QueryNode. Waiting
+/// shards take turns by database, and then by collection.
 ///
 /// Confined to the coordinator's data loop.
 final class LoadSlots {
   private final int perNode;
+  private final Consumer<ShardLoad> onTurn;
   private final TreeMap<NodeId, Integer> inUse = new TreeMap<>();
   private final TreeMap<NodeId, FairQueue<ShardLoad>> waiting = new TreeMap<>();
 
-  LoadSlots(int perNode) {
+  /// Creates slots that pass a waiting shard to `onTurn`, which acquires one if it still needs it.
+  LoadSlots(int perNode, Consumer<ShardLoad> onTurn) {
+    this.onTurn = onTurn;
     this.perNode = perNode;
   }
 
-  /// Acquires a slot on `node`. If none is free, returns false and calls [ShardLoad#onSlotReleased]
-  /// when it is the shard's turn.
+  /// Acquires a slot on `node`. If none is free, returns false and queues the shard.
   boolean tryAcquire(NodeId node, FairKey owner, ShardLoad shard) {
     int busy = inUse.getOrDefault(node, 0);
     if (busy >= perNode) {
@@ -39,7 +42,7 @@ final class LoadSlots {
       if (shards.isEmpty()) {
         waiting.remove(node);
       }
-      next.onSlotReleased();
+      onTurn.accept(next);
     }
   }
 }

@@ -8,10 +8,12 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.FairKey;
 import io.elanus.role.coord.load.DelegatorSession.State;
 import io.elanus.role.coord.load.QueryViewPlanner.Target;
 import io.elanus.role.coord.load.SegmentLoadScheduler.TargetCopy;
 import io.elanus.role.coord.segment.SegmentRecord;
+import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.LoadModes;
 import io.elanus.wire.meta.SegmentMeta;
@@ -66,6 +68,7 @@ final class ShardReplica implements QueryViewPlanner.Availability {
   private final ShardLoad shard;
   private final VChannel vchannel;
   private final ReplicaPlacement placement;
+  private final FollowerStart start;
   final DelegatorSession session;
 
   /// The result of the last [#plan], and the ids of its segments.
@@ -80,6 +83,7 @@ final class ShardReplica implements QueryViewPlanner.Availability {
     this.shard = shard;
     this.vchannel = shard.vchannel();
     this.placement = placement;
+    this.start = new FollowerStart(context, shard);
     this.session =
         new DelegatorSession(
             context.loop,
@@ -169,6 +173,17 @@ final class ShardReplica implements QueryViewPlanner.Availability {
         && !context.isBeingAltered.test(load.id())
         && !shard.awaitsImport()
         && targetIds.stream().allMatch(this::isInPlace);
+  }
+
+  /// Returns whether a delegator may start on `host`, or on the owner of the channel if that is
+  /// null. Only a follower that adds redundancy waits for its [turn][FollowerStart].
+  private boolean mayStart(@Nullable NodeId host) {
+    CollectionMeta collection = context.catalog.collection(load.id());
+    return host == null
+        || collection == null
+        || session.isInherited()
+        || shard.replicas().stream().noneMatch(other -> other != this && other.isServiceable())
+        || start.tryAcquire(host, new FairKey(collection.owner().databaseId(), load.id()));
   }
 
   /// Returns whether the delegator may still use the segment; true if in doubt.
@@ -341,7 +356,9 @@ final class ShardReplica implements QueryViewPlanner.Availability {
           shard.notifyUsageChanged();
         }
       } else if (shouldMove()) {
-        if (tryUnwatch(owner, /* allReplicas= */ false)) {
+        // A delegator that serves goes on doing so until its successor can start.
+        if ((!isServiceable() || mayStart(wantedHost()))
+            && tryUnwatch(owner, /* allReplicas= */ false)) {
           shard.postStep();
         }
       } else if (shard.awaitsImport()) {
@@ -409,6 +426,10 @@ final class ShardReplica implements QueryViewPlanner.Availability {
     if (!planner.isReady(target)) {
       return; // Each finished segment load triggers another step.
     }
+    NodeId host = session.isInherited() ? session.followerNode() : wantedHost();
+    if (!mayStart(host)) {
+      return;
+    }
     ChannelRecovery recovery;
     try {
       recovery = context.dataCoord.recovery(vchannel);
@@ -442,10 +463,11 @@ final class ShardReplica implements QueryViewPlanner.Availability {
     }
     Runnable onAcked =
         () -> {
+          start.release();
           shard.replicas().getFirst().session.forgetParked();
           shard.notifyUsageChanged();
         };
-    NodeId host = session.isInherited() ? session.followerNode() : wantedHost();
+
     if (host == null) {
       session.watch(owner, watch, next, onAcked);
     } else {

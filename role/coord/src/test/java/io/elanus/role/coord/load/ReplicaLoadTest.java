@@ -82,6 +82,34 @@ class ReplicaLoadTest {
   }
 
   @Test
+  void followersMoveAFewAtATimeUnlessTheirShardIsUnreadable() {
+    int shards = 3 * FollowerStart.PER_NODE;
+    DataCoordFixture many = new DataCoordFixture(shards);
+    many.delegators.isRemote = true;
+    many.addQueryNode(B.value());
+    many.addQueryNode(C.value());
+    List.of(A, B, C).forEach(node -> many.delegators.add(node, many.delegator));
+    many.assignReplicas(List.of(List.of(A), List.of(B)));
+    many.load();
+    Map<?, ?> second = many.delegator.shardsOf(1);
+    assertThat(second).hasSize(shards);
+
+    many.delegator.catchingUp.add(1);
+    many.assignReplicas(List.of(List.of(A), List.of(C)));
+    many.threads.advance(Duration.ofSeconds(1));
+    assertThat(second).as("still serving on B").hasSize(shards - FollowerStart.PER_NODE);
+    many.threads.advance(FollowerStart.MAX_HOLD);
+    assertThat(second).hasSize(shards - 2 * FollowerStart.PER_NODE);
+
+    // The first replica moves to the same busy node, and the second one cannot serve either.
+    many.delegator.shardsOf(0).clear();
+    List.of(A, B).forEach(many.delegators::remove);
+    many.assignReplicas(List.of(List.of(C), List.of(C)));
+    many.threads.advance(Duration.ofSeconds(1));
+    assertThat(many.delegator.shardsOf(0)).hasSize(shards);
+  }
+
+  @Test
   void eachReplicaHasItsOwnDelegatorAndNodes() {
     fixture.addQueryNode(C.value());
     load(4, List.of(List.of(A), List.of(B, C)));
