@@ -52,6 +52,7 @@ final class MetadataCheckpointer implements AutoCloseable {
   private final MetaStore meta;
   private final CheckpointObjects objects;
   private final Threads threads;
+  private final Runnable onChallenged;
   private final Runnable onDamaged;
   private final Consumer<Throwable> onMismatch;
   private final Loop loop;
@@ -70,18 +71,21 @@ final class MetadataCheckpointer implements AutoCloseable {
 
   /// Creates a checkpointer that does nothing until the first request.
   ///
+  /// @param onChallenged runs after a challenge has been answered, which makes its recovery fail
   /// @param onDamaged runs when the checkpoint has disappeared or is damaged
   /// @param onMismatch receives the error if the metadata is older than the checkpoint
   MetadataCheckpointer(
       MetaStore meta,
       ObjectStore objects,
       Threads threads,
+      Runnable onChallenged,
       Runnable onDamaged,
       Consumer<Throwable> onMismatch) {
     this.meta = meta;
     this.objects = new CheckpointObjects(objects);
     this.threads = threads;
 
+    this.onChallenged = onChallenged;
     this.onDamaged = onDamaged;
     this.onMismatch = onMismatch;
     this.loop = threads.loop("store/checkpoint", MAILBOX_CAPACITY);
@@ -209,8 +213,9 @@ final class MetadataCheckpointer implements AutoCloseable {
   }
 
   private void answerChallenge() {
-    if (objects.objects().exists(CheckpointObjects.CHALLENGE)) {
-      objects.objects().delete(CheckpointObjects.CHALLENGE);
+    if (objects.objects().exists(CheckpointObjects.CHALLENGE)
+        && objects.objects().delete(CheckpointObjects.CHALLENGE)) {
+      onChallenged.run();
     }
   }
 

@@ -10,6 +10,7 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
+import io.elanus.engine.log.WalBackend;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.engine.storage.meta.KeyRange;
@@ -60,7 +61,7 @@ import org.jspecify.annotations.Nullable;
 /// Not thread-safe. No method blocks.
 public final class MetadataRecovery {
   /// The time that a coordinator has to answer a challenge, and in which the sessions of stopped
-  /// processes end.
+  /// processes end. It exceeds [WalBackend#MAX_LEASE].
   public static final Duration CHALLENGE_TIME = MetadataCheckpointer.POLL_INTERVAL.multipliedBy(3);
 
   private static final Duration CHALLENGE_POLL_INTERVAL = Duration.ofSeconds(1);
@@ -99,9 +100,6 @@ public final class MetadataRecovery {
   private SortedMap<String, byte[]> entries = new TreeMap<>();
   private long number;
 
-  /// Until when the last challenge shows that the cluster is stopped.
-  private Deadline knownStopped;
-
   private final List<String> damage = new ArrayList<>();
 
   /// Creates a recovery that reports each of its steps to `progress`.
@@ -115,10 +113,10 @@ public final class MetadataRecovery {
     this.objects = new CheckpointObjects(stores.objects());
     this.blocking = threads.blocking("store/recovery");
     this.scheduler = Scheduler.on(threads, blocking);
-    this.knownStopped = Deadline.after(threads.clock(), Duration.ZERO);
   }
 
-  /// Reads the checkpoint once the cluster has proved to be stopped. It changes nothing.
+  /// Reads the checkpoint once the cluster has proved to be stopped. It changes nothing, except
+  /// that it ends the revocation of WAL leases by an interrupted recovery that is no longer needed.
   ///
   /// @return empty if the metadata store is up to date. Fails with SERVICE_UNAVAILABLE if the
   ///   cluster is running, and with DATA_INTEGRITY if there is no intact checkpoint or the metadata
@@ -132,7 +130,7 @@ public final class MetadataRecovery {
                 .thenComposeAsync(
                     isUpToDate ->
                         isUpToDate
-                            ? CompletableFuture.completedFuture(Optional.empty())
+                            ? admitAllWriters(stores).thenApply(_ -> Optional.<Plan>empty())
                             : read(last).thenApply(Optional::of),
                     blocking));
   }
@@ -158,12 +156,37 @@ public final class MetadataRecovery {
         });
   }
 
+  /// The marker of an earlier recovery is far ahead, also if the former cluster has outrun it.
   private CompletableFuture<Boolean> isUpToDate(CheckpointObjects.Name last) {
-    return meta.get(IdentityRecord.KEY)
+    return checkOf(meta)
+        .compare(Set.of(StoreCheck.Witness.OBJECTS))
         .thenCombine(
             meta.get(CheckpointChain.MARKER_KEY),
-            (identity, marker) ->
-                identity.isPresent() && CheckpointChain.numberOf(marker) >= last.number());
+            (checked, marker) -> {
+              StoreIdentity witnessed = checked.witnessed().get(StoreCheck.Witness.OBJECTS);
+              return checked.record().exists()
+                  && CheckpointChain.numberOf(marker) >= last.number()
+                  && (witnessed == null || witnessed.generation() <= checked.record().generation());
+            });
+  }
+
+  /// Undoes what an interrupted recovery has done to the logs of the channels in the metadata.
+  static CompletableFuture<Void> admitAllWriters(StoreGuard.Stores stores) {
+    return stores
+        .meta()
+        .range(KeyRange.prefix(ChannelAssignment.PREFIX))
+        .thenCompose(stored ->
+            admitAllWriters(
+                stores.wal(),
+                stored.entries().stream()
+                    .map(entry -> WireJson.read(entry.value(), ChannelAssignment.class).pchannel())
+                    .toList()));
+  }
+
+  private static CompletableFuture<Void> admitAllWriters(
+      WalBackend wal, Collection<PChannel> pchannels) {
+    return Futures.forEach(
+        List.copyOf(pchannels), pchannel -> wal.revokeLeases(pchannel, /* term= */ 0));
   }
 
   private static void requireOwn(IdentityRecord stored, long id) {
@@ -199,7 +222,6 @@ public final class MetadataRecovery {
               if (!store.delete(CheckpointObjects.CHALLENGE) || latest().number() != lastNumber) {
                 throw running("a coordinator is using the object store");
               }
-              knownStopped = Deadline.after(threads.clock(), MetadataCheckpointer.POLL_INTERVAL);
             },
             blocking)
         .thenCompose(_ -> requireNoSession());
@@ -301,6 +323,8 @@ public final class MetadataRecovery {
   ///
   /// @return the damage that was found at the ends of the logs, which needs a repair
   public CompletableFuture<List<String>> apply(Plan plan) {
+    Map<String, Optional<byte[]>> unchanged = new TreeMap<>();
+    entries.forEach((key, value) -> unchanged.put(key, Optional.of(value)));
     Map<String, byte[]> last = new TreeMap<>();
     last.put(IdentityRecord.KEY, Objects.requireNonNull(entries.remove(IdentityRecord.KEY)));
     last.put(FencedStore.TERM_KEY, WireJson.write(removeNumber(FencedStore.TERM_KEY) + MARGIN));
@@ -311,7 +335,17 @@ public final class MetadataRecovery {
         Session.ID_OFFSET_KEY,
         WireJson.write(Math.max(nowMs, removeNumber(Session.ID_OFFSET_KEY) + MARGIN)));
     Map<PChannel, Long> terms = raiseChannelTerms(nowMs);
-    return requireStillStopped()
+    return fenceFormerCluster(terms)
+        .thenRunAsync(
+            () -> {
+              // Once a log has a new term, the former metadata cannot open it. A later checkpoint
+              // makes that metadata outdated first, in case this recovery is interrupted.
+              if (plan.mismatch() == null) {
+                objects.write(
+                    new CheckpointObjects.Name(number + MARGIN, number + MARGIN), unchanged);
+              }
+            },
+            blocking)
         .thenRun(() -> progress.accept("writing " + entries.size() + " keys"))
         .thenCompose(_ -> meta.txn(Txn.builder().deletePrefix("").build()))
         .thenCompose(_ -> putAll(meta, entries))
@@ -331,21 +365,22 @@ public final class MetadataRecovery {
           return putAll(meta, last);
         })
         .thenCompose(_ -> plan.mismatch() == null ? outdateEarlierMetadata() : Futures.done())
+        .thenCompose(
+            _ -> admitAllWriters(stores.wal(), terms.keySet())) // The logs now have the new terms.
         .thenApply(_ -> List.copyOf(damage));
   }
 
-  /// While the operator read the plan, a cluster that was cut off may have regained the bucket.
-  private CompletableFuture<Void> requireStillStopped() {
-    return knownStopped.hasPassed(threads.clock())
-        ? requireStopped(number)
-        : CompletableFuture.runAsync(this::requireSameCheckpoint, blocking)
-            .thenCompose(_ -> requireNoSession());
-  }
-
-  private void requireSameCheckpoint() {
-    if (latest().number() != number) {
-      throw running("a coordinator is using the object store");
-    }
+  /// A cluster that was paused or cut off may return at any time. If it has by now, this challenge
+  /// finds it. If it does later, it can no longer acknowledge a write that the recovery would lose.
+  private CompletableFuture<Void> fenceFormerCluster(Map<PChannel, Long> terms) {
+    progress.accept("fencing the writers of " + terms.size() + " logs");
+    return Futures.forEach(
+            List.copyOf(terms.entrySet()),
+            term -> stores.wal().revokeLeases(term.getKey(), term.getValue()))
+        .thenCompose(_ -> requireStopped(number))
+        .exceptionallyCompose(failure ->
+            admitAllWriters(stores.wal(), terms.keySet())
+                .thenCompose(_ -> CompletableFuture.failedFuture(failure)));
   }
 
   private long removeNumber(String key) {

@@ -118,8 +118,21 @@ public final class StoreGuard implements MetadataGuard {
                 stores.meta(),
                 stores.objects(),
                 threads,
+                this::admitAllWriters,
                 this::onCatalogChanged,
                 this::reportIfMismatch);
+  }
+
+  /// The recovery that has left the challenge may have been killed after it had fenced the logs.
+  private void admitAllWriters() {
+    MetadataRecovery.admitAllWriters(stores)
+        .exceptionally(failure -> {
+          log.atWarn()
+              .log(
+                  "failed to undo the fences of a recovery; if channels stay fenced, stop the cluster and run 'elanus recover': {}",
+                  Futures.errorOf(failure).getMessage());
+          return null;
+        });
   }
 
   /// Returns the cluster version, which the rounds store with the identity.

@@ -7,10 +7,12 @@ import io.elanus.base.bytes.Sha256;
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.MessageId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.engine.log.memory.MemoryWal;
 import io.elanus.engine.log.object.ObjectWal;
@@ -24,6 +26,7 @@ import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.role.coord.balance.ChannelAssignment;
 import io.elanus.role.coord.tso.Tso;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session;
@@ -44,6 +47,8 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the metadata checkpoint and the recovery from it on in-memory stores.
 final class MetadataRecoveryTest {
@@ -337,6 +342,126 @@ final class MetadataRecoveryTest {
         .contains("the metadata is older than the object store");
   }
 
+  /// The writer stands for a StreamingNode whose coordinator is paused, and does not answer.
+  @Test
+  void formerWriterAcknowledgesNothingThatTheRecoveredLogLacks() {
+    WalBackend former = new ObjectWal(objects, meta, threads, new ObjectWalConfig(20));
+    wal = former;
+    start().close();
+    PChannel pchannel = PChannel.of(SETTINGS.coord().coord().channels().prefix(), 1);
+    WalLog log = threads.await(former.open(pchannel, 1, WalOpenOptions.DEFAULT));
+    MetaStore target = newMeta();
+    wal = new ObjectWal(objects, target, threads, new ObjectWalConfig(20));
+    MetadataRecovery recovery = recovery(target);
+    CompletableFuture<?> recovered =
+        recovery.plan().thenCompose(plan -> recovery.apply(plan.orElseThrow()));
+
+    List<CompletableFuture<List<MessageId>>> appends = new ArrayList<>();
+    for (int i = 0; i < 200; i++) {
+      appends.add(log.appendBytes(List.of(new byte[] {1})));
+      threads.advance(Duration.ofMillis(300));
+    }
+
+    assertThat(recovered).isCompleted();
+    assertThat(appends.getLast()).isCompletedExceptionally();
+    MessageId end =
+        threads.await(wal.open(pchannel, Long.MAX_VALUE >> 16, WalOpenOptions.DEFAULT)).lastId();
+    assertThat(appends)
+        .filteredOn(append -> !append.isCompletedExceptionally())
+        .isNotEmpty()
+        .noneMatch(append -> append.join().getLast().isAfter(end));
+    assertThat(objects.list("wal/")).noneMatch(object -> object.key().contains("lowest-term"));
+  }
+
+  @Test
+  void refusedRecoveryAdmitsTheWritersAgain() {
+    WalBackend former = new ObjectWal(objects, meta, threads, new ObjectWalConfig(20));
+    wal = former;
+    start().close();
+    PChannel pchannel = PChannel.of(SETTINGS.coord().coord().channels().prefix(), 1);
+    MetadataRecovery recovery = recovery(newMeta());
+    CompletableFuture<?> applied =
+        recovery.apply(threads.await(recovery.plan(), PATIENCE).orElseThrow());
+    threads.advance(Duration.ofSeconds(1));
+    assertThatThrownBy(() -> threads.await(former.open(pchannel, 1, WalOpenOptions.DEFAULT)))
+        .hasMessageContaining("fenced");
+
+    start();
+
+    assertThatThrownBy(() -> threads.await(applied, PATIENCE))
+        .hasMessageContaining("still running");
+    WalLog log = threads.await(former.open(pchannel, 1, WalOpenOptions.DEFAULT));
+    assertThat(threads.await(log.appendBytes(List.of(new byte[] {1})), PATIENCE)).hasSize(1);
+  }
+
+  /// The original etcd may have been merely unreachable.
+  @ParameterizedTest
+  @ValueSource(strings = {"checking", "reading the ends"})
+  void formerMetadataStaysUsableAfterAnInterruptedRecovery(String lastStep) {
+    wal = new ObjectWal(objects, meta, threads, new ObjectWalConfig(20));
+    PChannel pchannel = PChannel.of(SETTINGS.coord().coord().channels().prefix(), 0);
+    String assignment = ChannelAssignment.PREFIX + pchannel.name();
+    threads.await(
+        meta.txn(
+            Txn.put(
+                assignment, WireJson.write(new ChannelAssignment(pchannel, new NodeId(1), 1)))));
+    start().close();
+    List<String> steps = new ArrayList<>();
+    MetaStore target = newMeta();
+    MetadataRecovery recovery =
+        new MetadataRecovery(
+            stores(target),
+            SETTINGS,
+            threads,
+            step -> {
+              steps.add(step);
+              isBucketDown = steps.size() > 2 && step.startsWith(lastStep); // As if it was killed.
+            });
+    assertThatThrownBy(() ->
+        threads.await(
+            recovery.plan().thenCompose(plan -> recovery.apply(plan.orElseThrow())), PATIENCE));
+    isBucketDown = false;
+
+    if (lastStep.equals("checking")) {
+      // Unlike a killed process, this one has cleaned up.
+      threads.await(wal.revokeLeases(pchannel, 2));
+      objects.put(CheckpointObjects.CHALLENGE, new byte[0]);
+    } else {
+      start().close();
+      assertThat(faults).first().asString().contains("run 'elanus recover'");
+      recover(meta);
+    }
+    start();
+    threads.advance(Duration.ofSeconds(10));
+
+    long term =
+        WireJson.read(
+                threads.await(meta.get(assignment)).orElseThrow().value(), ChannelAssignment.class)
+            .term();
+    WalLog log = threads.await(wal.open(pchannel, term, WalOpenOptions.DEFAULT));
+    assertThat(threads.await(log.appendBytes(List.of(new byte[] {1})), PATIENCE)).hasSize(1);
+  }
+
+  @Test
+  void recoveryThatTheFormerClusterHasOutrunCanBeRepeated() {
+    wal = new ObjectWal(objects, newMeta(), threads, new ObjectWalConfig(20));
+    start().close();
+    Map<String, byte[]> contents = new TreeMap<>();
+    objects.list("").forEach(object -> contents.put(object.key(), objects.get(object.key())));
+
+    MetaStore target = recover(newMeta());
+    // As if the former coordinator had won the race for the last step.
+    objects.list("").forEach(object -> objects.delete(object.key()));
+    contents.forEach(objects::put);
+
+    threads.advance(Duration.ofSeconds(1));
+    StoreGuard former = start();
+    commit(former, "test/late");
+    former.close();
+
+    assertThat(testKeys(recover(target))).containsOnlyKeys("test/late");
+  }
+
   @Test
   void reportsALogThatCannotBeRead() {
     wal = new ObjectWal(objects, meta, threads, new ObjectWalConfig(20));
@@ -357,13 +482,11 @@ final class MetadataRecoveryTest {
   }
 
   @Test
-  void challengesAgainIfThePlanHasWaitedForItsConfirmation() {
+  void challengesAgainBeforeItChangesAnything() {
     start().close();
     MetaStore target = newMeta();
     MetadataRecovery recovery = recovery(target);
     MetadataRecovery.Plan plan = threads.await(recovery.plan(), PATIENCE).orElseThrow();
-    threads.advance(Duration.ofMinutes(1));
-
     CompletableFuture<?> applied = recovery.apply(plan);
     threads.advance(Duration.ofSeconds(3));
     objects.delete(CheckpointObjects.CHALLENGE); // As a coordinator that has regained the bucket.

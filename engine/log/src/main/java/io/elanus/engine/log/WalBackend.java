@@ -25,6 +25,9 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe.
 public interface WalBackend extends AutoCloseable {
+  /// How long a writer may acknowledge appends after [#revokeLeases].
+  Duration MAX_LEASE = Duration.ofSeconds(10);
+
   /// Opens the log of a PChannel for writing, creating or recovering it as needed. Once the future
   /// completes, no new append through an earlier handle succeeds, even if it has the same term.
   ///
@@ -40,6 +43,16 @@ public interface WalBackend extends AutoCloseable {
   /// @param options the caller's knowledge of the log, which is used to detect data loss
   /// @return the writer's handle, which the caller must close
   CompletableFuture<WalLog> open(PChannel pchannel, long term, WalOpenOptions options);
+
+  /// Makes the writers of terms below `term` stop acknowledging appends within [#MAX_LEASE], even
+  /// if they use another metadata store, and keeps them from opening the log. It does not end the
+  /// log, so what they acknowledge until then is kept. A backend whose [#open] fences such writers
+  /// at once needs to do nothing.
+  ///
+  /// @param term replaces that of the previous call; 0 admits all writers again
+  default CompletableFuture<Void> revokeLeases(PChannel pchannel, long term) {
+    return CompletableFuture.completedFuture(null);
+  }
 
   /// Returns the identity of the logs. Does not block.
   ///

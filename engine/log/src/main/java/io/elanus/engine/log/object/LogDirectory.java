@@ -33,6 +33,16 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
   private static final Pattern KEY =
       Pattern.compile("(records|manifests|packs)/(\\d{15})-(\\d{15})(?:-(\\d{15}))?$");
 
+  /// Precedes the term in the key of an empty object. It is among the manifests, so that the
+  /// listing which renews an [EpochLease] finds it.
+  private static final String LOWEST_TERM = "manifests/lowest-term-";
+
+  /// Who may write the log.
+  ///
+  /// @param latestEpoch the highest epoch that has a manifest, or 0
+  /// @param lowestTerm see [#setLowestTerm]
+  record Owners(long latestEpoch, long lowestTerm) {}
+
   /// A listed object, which is valid only if the manifest has its epoch at its sequence number.
   ///
   /// @param sequence for a manifest, the start of the log; for a pack, its last object
@@ -52,8 +62,12 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
   }
 
   private List<Entry> list(String prefix) {
+    return entriesOf(objects.list(root() + prefix));
+  }
+
+  private static List<Entry> entriesOf(List<ObjectStat> listed) {
     List<Entry> entries = new ArrayList<>();
-    for (ObjectStat object : objects.list(root() + prefix)) {
+    for (ObjectStat object : listed) {
       Matcher key = KEY.matcher(object.key());
       if (key.find()) {
         boolean isManifest = key.group(1).equals("manifests");
@@ -146,9 +160,29 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
         : Manifest.decode(read(manifests.getLast().key, 0).records());
   }
 
-  /// Returns the highest epoch that has a manifest, or 0. It takes one request.
-  long latestEpoch() {
-    return list("manifests/").stream().mapToLong(Entry::epoch).max().orElse(0);
+  /// Takes one request.
+  Owners readOwners() {
+    String prefix = root() + LOWEST_TERM;
+    List<ObjectStat> listed = objects.list(root() + "manifests/");
+    return new Owners(
+        entriesOf(listed).stream().mapToLong(Entry::epoch).max().orElse(0),
+        listed.stream()
+            .filter(object -> object.key().startsWith(prefix))
+            .mapToLong(object -> Long.parseLong(object.key().substring(prefix.length())))
+            .max()
+            .orElse(0));
+  }
+
+  /// Excludes the writers of lower terms, or none if `term` is 0.
+  void setLowestTerm(long term) {
+    String key = root() + LOWEST_TERM + digits(term);
+    if (term > 0) {
+      objects.put(key, new byte[0]);
+    }
+    objects.list(root() + LOWEST_TERM).stream()
+        .map(ObjectStat::key)
+        .filter(other -> !other.equals(key))
+        .forEach(objects::delete);
   }
 
   /// Like [#readManifest], but derives a missing or corrupt manifest from the keys of the records.

@@ -93,7 +93,7 @@ public final class ObjectWal implements WalBackend {
       LogDirectory directory, Fence fence, WalOpenOptions options) {
     Manifest former =
         options.isRepair() ? directory.readOrRebuildManifest() : directory.readManifest();
-    if (former.term() > fence.term()) {
+    if (former.term() > fence.term() || directory.readOwners().lowestTerm() > fence.term()) {
       // The fence may hold nevertheless, in a metadata store that a recovery has replaced.
       throw WalErrors.fenced(fence.pchannel(), fence.term());
     }
@@ -121,6 +121,12 @@ public final class ObjectWal implements WalBackend {
     logs.put(log.pchannel(), log);
     log.sweep(); // The next one finds what a failure leaves behind.
     return CompletableFuture.completedFuture(log);
+  }
+
+  @Override
+  public CompletableFuture<Void> revokeLeases(PChannel pchannel, long term) {
+    return CompletableFuture.runAsync(
+        () -> new LogDirectory(objects, pchannel).setLowestTerm(term), deps.blocking());
   }
 
   @Override
