@@ -122,6 +122,7 @@ podDisruptionBudget:
   maxUnavailable: 1
 
 # Whether the pods of a role must run on different nodes (required) or only should (preferred).
+# A rolling update starts a pod before it stops one, so `required` needs one more node than replicas.
 antiAffinity: preferred
 affinity: {}
 nodeSelector: {}

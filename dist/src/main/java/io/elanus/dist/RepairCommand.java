@@ -114,6 +114,9 @@ final class RepairCommand implements Command {
         if (isLog(file)) {
           invocation.terminal().note("waiting for the next coordinator to repair " + path);
           awaitSuccessor(client, term);
+          out.println(
+              "Gave up the unreadable records of %s. To learn which writes to repeat, search the coordinator's log for 'a repair has given up WAL records'."
+                  .formatted(path));
         } else {
           out.println(
               "Gave up " + path + "; what is left of it is in .quarantine in the object store.");

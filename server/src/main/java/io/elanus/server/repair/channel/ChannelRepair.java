@@ -161,7 +161,7 @@ public final class ChannelRepair {
         .addKeyValue("collection", loss.collection().name())
         .addKeyValue("vchannel", loss.vchannel())
         .addKeyValue("since", DataFile.timeOf(loss.since()))
-        .addKeyValue("minLostRows", loss.rows())
+        .addKeyValue("minLostRows", loss.rows() == 0 ? "unknown" : Long.toString(loss.rows()))
         .addKeyValue("keptRows", loss.keptRows())
         .log("a repair has given up WAL records that may have held writes of the shard");
   }
