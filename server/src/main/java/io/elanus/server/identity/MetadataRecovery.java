@@ -338,14 +338,14 @@ public final class MetadataRecovery {
     return fenceFormerCluster(terms)
         .thenRunAsync(
             () -> {
-              // Once a log has a new term, the former metadata cannot open it. A later checkpoint
-              // makes that metadata outdated first, in case this recovery is interrupted.
               if (plan.mismatch() == null) {
-                objects.write(
-                    new CheckpointObjects.Name(number + MARGIN, number + MARGIN), unchanged);
+                supersedeCheckpoint(unchanged);
               }
             },
             blocking)
+        .exceptionallyCompose(failure ->
+            admitAllWriters(stores.wal(), terms.keySet())
+                .thenCompose(_ -> CompletableFuture.failedFuture(failure)))
         .thenRun(() -> progress.accept("writing " + entries.size() + " keys"))
         .thenCompose(_ -> meta.txn(Txn.builder().deletePrefix("").build()))
         .thenCompose(_ -> putAll(meta, entries))
@@ -377,10 +377,22 @@ public final class MetadataRecovery {
     return Futures.forEach(
             List.copyOf(terms.entrySet()),
             term -> stores.wal().revokeLeases(term.getKey(), term.getValue()))
-        .thenCompose(_ -> requireStopped(number))
-        .exceptionallyCompose(failure ->
-            admitAllWriters(stores.wal(), terms.keySet())
-                .thenCompose(_ -> CompletableFuture.failedFuture(failure)));
+        .thenCompose(_ -> requireStopped(number));
+  }
+
+  /// Stores the checkpoint again under a higher number, which outdates the former metadata before a
+  /// log gets a term that it could not open. Blocks.
+  ///
+  /// A round of the former coordinator also lists the objects after it has written one, so at least
+  /// one of the two sees the other's, and gives up.
+  private void supersedeCheckpoint(Map<String, Optional<byte[]>> content) {
+    CheckpointObjects.Name copy = new CheckpointObjects.Name(number + MARGIN, number + MARGIN);
+    objects.write(copy, content);
+    if (objects.list().stream()
+        .anyMatch(name -> name.isComplete() && name.number() > number && !name.equals(copy))) {
+      stores.objects().delete(copy.key());
+      throw running("a coordinator is using the object store");
+    }
   }
 
   private long removeNumber(String key) {

@@ -256,7 +256,7 @@ public final class StoreGuard implements MetadataGuard {
     int stored = version.next(old);
     IdentityRecord next = new IdentityRecord(id, generation, old.confirmed(), keeps, stored);
     return replace(result.entry().map(KeyValue::modRevision), next)
-        .thenCompose(revision -> checkpoint().thenApply(_ -> revision))
+        .thenCompose(revision -> checkpointUnlessRecovered().thenApply(_ -> revision))
         .thenApplyAsync(
             revision -> {
               writeWitnesses(next, result.witnessed().containsKey(Witness.OBJECTS));
@@ -269,6 +269,13 @@ public final class StoreGuard implements MetadataGuard {
                 Optional.of(revision),
                 new IdentityRecord(id, generation, generation, keeps, stored)))
         .thenAccept(_ -> {});
+  }
+
+  /// A recovery may have begun since the stores were compared; see [MetadataRecovery].
+  private CompletableFuture<Void> checkpointUnlessRecovered() {
+    return checkpointer == null
+        ? Futures.done()
+        : checkpointer.checkpoint().thenCompose(_ -> check.requireNotOlderThanCheckpoint());
   }
 
   /// Stores `record` if the entry still has `revision`, and returns its new revision.

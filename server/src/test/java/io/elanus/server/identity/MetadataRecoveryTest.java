@@ -394,6 +394,18 @@ final class MetadataRecoveryTest {
     assertThat(threads.await(log.appendBytes(List.of(new byte[] {1})), PATIENCE)).hasSize(1);
   }
 
+  @Test
+  void formerCoordinatorThatReturnsAfterTheLastChallengeDeletesNothing() {
+    StoreGuard former = start();
+    byte[] identity = objects.get(ObjectKeys.IDENTITY);
+    // All that a recovery has written by then.
+    checkpoint.write(new CheckpointObjects.Name(1 << 20, 1 << 20), Map.of());
+
+    assertThatThrownBy(() -> threads.await(former.beforeDelete(), PATIENCE))
+        .hasMessageContaining("older than its checkpoint");
+    assertThat(objects.get(ObjectKeys.IDENTITY)).isEqualTo(identity);
+  }
+
   /// The original etcd may have been merely unreachable.
   @ParameterizedTest
   @ValueSource(strings = {"checking", "reading the ends"})
