@@ -25,7 +25,8 @@ from harness.workload import Workload
 CALL_TIMEOUT_SECONDS = 10
 SETTINGS = ["rootCoord.dmlChannelNum=4", "quotaAndLimits.flushRate.enabled=false", "dataCoord.gc.dropTolerance=1s",
             "elanus.compaction.retention=0", "dataCoord.compaction.min.segment=2", "dataCoord.compaction.checkDelay=200ms",
-            "streaming.walRecovery.persistInterval=1s", "dataNode.channel.updateChannelCheckpointInterval=2s", "common.session.ttl=10"]
+            "streaming.walRecovery.persistInterval=1s", "dataNode.channel.updateChannelCheckpointInterval=2s", "common.session.ttl=10",
+            "proxy.maxRoleNum=10000", "proxy.maxUserNum=10000"]
 
 
 class Access:
