@@ -21,6 +21,7 @@ public final class MemoryBudget {
   private final MappingBudget mappings;
   private final SharedCache requestCache;
   private final SharedCache segmentCache;
+  private final SharedCache indexCache;
   private volatile Path spillDirectory = Path.of(System.getProperty("java.io.tmpdir"));
 
   /// Creates a budget that does not limit memory mappings.
@@ -35,6 +36,7 @@ public final class MemoryBudget {
     this.mappings = new MappingBudget(maxMappings);
     this.requestCache = new SharedCache(Math.min(heapBytes / 16, MAX_REQUEST_CACHE_BYTES));
     this.segmentCache = new SharedCache(heapBytes / 10);
+    this.indexCache = new SharedCache(offHeapBytes / 8);
     MemoryRegion heap = new MemoryRegion(heapBytes);
     MemoryRegion offHeap = new MemoryRegion(offHeapBytes);
     for (MemoryUse use : MemoryUse.values()) {
@@ -60,6 +62,12 @@ public final class MemoryBudget {
   /// distinct requests does not evict what takes a scan to rebuild.
   public SharedCache segmentCache() {
     return segmentCache;
+  }
+
+  /// Returns the cache that bounds the scalar indexes which filters build. They are off the heap,
+  /// and reserve their memory in [MemoryUse#SEGMENTS].
+  public SharedCache indexCache() {
+    return indexCache;
   }
 
   public MappingBudget mappings() {

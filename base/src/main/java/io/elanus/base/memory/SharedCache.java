@@ -1,7 +1,9 @@
 package io.elanus.base.memory;
 
 import java.lang.ref.SoftReference;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.SequencedSet;
 import java.util.concurrent.ConcurrentHashMap;
@@ -33,7 +35,11 @@ public final class SharedCache {
 
   /// Identifies a value of type `V` by `equals`. It is held strongly until the value is evicted.
   @SuppressWarnings("UnusedTypeParameter")
-  public interface Key<V> {}
+  public interface Key<V> {
+    /// Frees what the value holds outside the heap after the cache has evicted or rejected it. Runs
+    /// on any thread, without the lock of the cache.
+    default void onEvicted() {}
+  }
 
   /// The memory that the calling request has reserved.
   public interface Meter {
@@ -116,14 +122,20 @@ public final class SharedCache {
     add(new Entry(key, value, bytes, /* reservedBytes= */ 0), capacityBytes / 2);
   }
 
-  private synchronized void add(Entry entry, long maxBytes) {
-    entry.wasRead = remove(entry.key);
-    if (entry.bytes <= maxBytes) {
-      probationBytes += entry.bytes;
-      charge(entry.bytes);
-      entries.put(entry.key, entry);
-      probation.add(entry);
+  private void add(Entry entry, long maxBytes) {
+    List<Key<?>> evicted;
+    synchronized (this) {
+      entry.wasRead = remove(entry.key);
+      if (entry.bytes <= maxBytes) {
+        probationBytes += entry.bytes;
+        evicted = makeRoom(entry.bytes);
+        entries.put(entry.key, entry);
+        probation.add(entry);
+      } else {
+        evicted = List.of(entry.key);
+      }
     }
+    evicted.forEach(Key::onEvicted);
   }
 
   /// Returns whether there was an entry.
@@ -143,7 +155,13 @@ public final class SharedCache {
 
   /// Makes room for `bytes` that are held elsewhere, or releases them if they are negative. Such
   /// charges must total at most half of the capacity.
-  public synchronized void charge(long bytes) {
+  public void charge(long bytes) {
+    makeRoom(bytes).forEach(Key::onEvicted);
+  }
+
+  /// Adds `bytes` to the size, and returns the keys that it has evicted.
+  private synchronized List<Key<?>> makeRoom(long bytes) {
+    List<Key<?>> evicted = new ArrayList<>();
     sizeBytes += bytes;
     // Bounded, because readers can mark the entries again at any time.
     for (int chances = entries.size(); sizeBytes > capacityBytes && !entries.isEmpty(); chances--) {
@@ -155,7 +173,9 @@ public final class SharedCache {
         proven.add(oldest);
       } else {
         remove(oldest.key);
+        evicted.add(oldest.key);
       }
     }
+    return evicted;
   }
 }

@@ -5,7 +5,6 @@ import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.work.WorkScope;
 import java.util.Arrays;
-import java.util.BitSet;
 
 /// Holds one measure of all groups. The sums rely on the code of a null being zero.
 ///
@@ -20,16 +19,16 @@ interface Accumulator {
 
   static DataType typeOf(Reduction.Measure measure) {
     return switch (measure.operator()) {
-      case COUNT, INTEGER_SUM -> DataType.INT64;
+      case COUNT, NUMBER_COUNT, INTEGER_SUM -> DataType.INT64;
       case REAL_SUM, ABSOLUTE_SUM -> DataType.DOUBLE;
-      case MIN, MAX -> measure.field().type();
+      case MIN, MAX -> measure.input().type();
     };
   }
 
   /// Creates an accumulator of `source`, which holds partial results if it `merges`.
   static Accumulator of(Reduction.Operator operator, Values source, boolean merges) {
     return switch (operator) {
-      case COUNT -> new IntegerSum(source, /* counts= */ !merges);
+      case COUNT, NUMBER_COUNT -> new IntegerSum(source, /* counts= */ !merges);
       case INTEGER_SUM -> new IntegerSum(source, /* counts= */ false);
       case REAL_SUM -> new RealSum(source, /* isAbsolute= */ false);
       case ABSOLUTE_SUM -> new RealSum(source, /* isAbsolute= */ true);
@@ -42,7 +41,7 @@ interface Accumulator {
   final class IntegerSum implements Accumulator {
     private final Values source;
     private final boolean counts;
-    private final BitSet overflowed = new BitSet();
+
     private long[] sums = {};
 
     IntegerSum(Values source, boolean counts) {
@@ -67,25 +66,14 @@ interface Accumulator {
       }
       long[] codes = source.codes();
       for (int i = 0; i < count; i++) {
-        long before = sums[groups[i]];
-        long after = before + codes[i];
-        sums[groups[i]] = after;
-        if (((before ^ after) & (codes[i] ^ after)) < 0) {
-          overflowed.set(groups[i]);
-        }
+        sums[groups[i]] += codes[i];
       }
     }
 
     @Override
     public Column toColumn(int[] groups) {
       ColumnBuilder out = new ColumnBuilder(DataType.INT64, /* dim= */ 0, groups.length);
-      for (int group : groups) {
-        if (overflowed.get(group)) {
-          out.addNull();
-        } else {
-          out.addInteger(sums[group]);
-        }
-      }
+      Arrays.stream(groups).forEach(group -> out.addInteger(sums[group]));
       return out.build();
     }
   }

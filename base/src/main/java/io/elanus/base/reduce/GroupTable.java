@@ -1,12 +1,12 @@
 package io.elanus.base.reduce;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.error.DbException;
 import io.elanus.base.work.WorkScope;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /// A hash aggregation. It first finds the group of each row of a block, and then updates one
 /// measure at a time. Null keys form a group.
@@ -27,7 +27,6 @@ final class GroupTable extends Reducer {
 
   private long[] groupHashes = {};
   private int size;
-  private boolean isOverLimit;
 
   GroupTable(Reduction reduction, boolean merges) {
     super(reduction, merges);
@@ -51,9 +50,7 @@ final class GroupTable extends Reducer {
       }
       findGroups(count);
     }
-    for (int m = 0; !isOverLimit && m < accumulators.size(); m++) {
-      accumulators.get(m).add(groups, count);
-    }
+    accumulators.forEach(accumulator -> accumulator.add(groups, count));
   }
 
   /// Guesses each row's group by its hash, verifies the guesses one key at a time, and searches
@@ -99,8 +96,7 @@ final class GroupTable extends Reducer {
       }
     }
     if (size >= limit) {
-      isOverLimit = true;
-      return -1;
+      throw DbException.invalid("group by has more than " + limit + " groups");
     }
     if (size == groupHashes.length) {
       grow();
@@ -133,15 +129,7 @@ final class GroupTable extends Reducer {
   }
 
   @Override
-  public boolean isOverLimit() {
-    return isOverLimit;
-  }
-
-  @Override
-  public @Nullable List<Column> result() {
-    if (isOverLimit) {
-      return null;
-    }
+  public List<Column> result() {
     int[] all = IntStream.range(0, size).toArray();
     List<Column> columns = new ArrayList<>();
     Arrays.stream(keys).forEach(slots -> columns.add(slots.toColumn(all)));

@@ -3,7 +3,6 @@ package io.elanus.base.reduce;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.Columns;
 import io.elanus.base.schema.DataType;
-import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.work.WorkScope;
 import java.util.List;
 import java.util.function.Function;
@@ -18,7 +17,7 @@ public abstract sealed class Reducer permits TopRows, GroupTable {
   private static final int BLOCK_STRING_BYTES = 128 << 10;
 
   private final Reduction reduction;
-  private final List<FieldSchema> fields;
+  private final List<Reduction.Input> distinctInputs;
   private final List<Values> inputs;
 
   /// The selected rows of the current block, relative to the first.
@@ -30,18 +29,18 @@ public abstract sealed class Reducer permits TopRows, GroupTable {
   /// Creates a reducer of rows or, with `merges`, of partial results.
   Reducer(Reduction reduction, boolean merges) {
     this.reduction = reduction;
-    this.fields = reduction.inputs();
+    List<Reduction.Input> all = reduction.inputs();
+    this.distinctInputs = all.stream().distinct().toList();
     int keys = reduction.keys().size();
-    this.sources = new Values[keys + reduction.measures().size()];
+    this.sources = new Values[all.size()];
     List<Values> shared =
-        merges ? List.of() : fields.stream().map(field -> new Values(field.type())).toList();
+        merges
+            ? List.of()
+            : distinctInputs.stream().map(input -> new Values(input.type())).toList();
     for (int c = 0; c < sources.length; c++) {
-      Reduction.Measure measure = c < keys ? null : reduction.measures().get(c - keys);
-      FieldSchema field = measure == null ? reduction.keys().get(c).field() : measure.field();
-      sources[c] =
-          merges
-              ? new Values(measure == null ? field.type() : Accumulator.typeOf(measure))
-              : shared.get(fields.indexOf(field));
+      DataType resultType =
+          c < keys ? all.get(c).type() : Accumulator.typeOf(reduction.measures().get(c - keys));
+      sources[c] = merges ? new Values(resultType) : shared.get(distinctInputs.indexOf(all.get(c)));
     }
     this.inputs = merges ? List.of(sources) : shared;
   }
@@ -57,9 +56,10 @@ public abstract sealed class Reducer permits TopRows, GroupTable {
         : new GroupTable(reduction, merges);
   }
 
-  /// Merges the [results][#result] of disjoint sets of rows. Returns null if there are too many
-  /// groups.
-  public static @Nullable List<Column> merge(Reduction reduction, List<List<Column>> partials) {
+  /// Merges the [results][#result] of disjoint sets of rows.
+  ///
+  /// @throws io.elanus.base.error.DbException PARAMETER_INVALID if there are too many groups
+  public static List<Column> merge(Reduction reduction, List<List<Column>> partials) {
     if (partials.size() == 1) {
       return partials.getFirst();
     }
@@ -73,11 +73,12 @@ public abstract sealed class Reducer permits TopRows, GroupTable {
 
   /// Adds some of the rows `[0, bound)`.
   ///
-  /// @param columns returns the values of a field, in consecutive chunks
+  /// @param columns returns the values of an input, in consecutive chunks
   /// @param selected a bit for each row, or null to add all
+  /// @throws io.elanus.base.error.DbException PARAMETER_INVALID if there are too many groups
   public final void add(
-      Function<FieldSchema, List<Column>> columns, long @Nullable [] selected, int bound) {
-    List<List<Column>> chunks = fields.stream().map(columns).toList();
+      Function<Reduction.Input, List<Column>> columns, long @Nullable [] selected, int bound) {
+    List<List<Column>> chunks = distinctInputs.stream().map(columns).toList();
     // If the rows are in the opposite of the requested order, each would displace an earlier one.
     // Starting with the last ones prevents that.
     int tail = reduction.sortsRows() ? Math.max(0, bound - 2 * reduction.limit() - 256) : 0;
@@ -89,7 +90,7 @@ public abstract sealed class Reducer permits TopRows, GroupTable {
     int[] chunk = new int[inputs.size()];
     int[] chunkStart = new int[inputs.size()];
     int start = nextSelected(selected, from, to);
-    while (start < to && !isOverLimit()) {
+    while (start < to) {
       WorkScope.checkCancelled();
       int length = Math.min(Values.BLOCK_ROWS, to - start);
       for (int c = 0; c < chunk.length; c++) {
@@ -150,12 +151,7 @@ public abstract sealed class Reducer permits TopRows, GroupTable {
   /// Consumes the first `size` values of [#sources].
   abstract void addBlock(int size);
 
-  /// Returns whether there are too many groups, after which further input is ignored.
-  public boolean isOverLimit() {
-    return false;
-  }
-
-  /// Returns the rows in order, or the groups in any order, or null if there are too many groups.
-  /// Without keys there is exactly one group. The reducer must not be used afterwards.
-  public abstract @Nullable List<Column> result();
+  /// Returns the rows in order, or the groups in any order. Without keys there is exactly one
+  /// group. The reducer must not be used afterwards.
+  public abstract List<Column> result();
 }

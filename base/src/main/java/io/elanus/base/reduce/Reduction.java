@@ -1,7 +1,9 @@
 package io.elanus.base.reduce;
 
+import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /// Reduces rows to the first ones in some order, or to groups. The result has a column for each of
@@ -12,26 +14,84 @@ import java.util.stream.Stream;
 /// @param limit the number of rows to keep, or the maximum number of groups; positive
 public record Reduction(List<Key> keys, List<Measure> measures, int limit) {
   /// A field and its order, which grouping ignores. Ties are broken by the next key.
-  public record Key(FieldSchema field, boolean descending, boolean nullsFirst) {
+  ///
+  /// @param path a path in a JSON field; empty for the field itself
+  public record Key(FieldSchema field, List<String> path, boolean descending, boolean nullsFirst) {
+    public Key {
+      path = Objects.requireNonNullElse(path, List.of()); // Earlier builds send none.
+    }
+
     /// Creates an ascending key with nulls last.
     public Key(FieldSchema field) {
-      this(field, /* descending= */ false, /* nullsFirst= */ false);
+      this(field, List.of(), /* descending= */ false, /* nullsFirst= */ false);
     }
   }
 
   /// An operator that is applied to the non-null values of `field` in each group.
-  public record Measure(Operator operator, FieldSchema field) {}
+  ///
+  /// @param path a path in a JSON field; empty for the field itself
+  public record Measure(Operator operator, FieldSchema field, List<String> path) {
+    public Measure {
+      path = Objects.requireNonNullElse(path, List.of()); // Earlier builds send none.
+    }
+
+    public Measure(Operator operator, FieldSchema field) {
+      this(operator, field, List.of());
+    }
+
+    /// Returns the column that the operator reads.
+    public Input input() {
+      return Input.of(
+          field,
+          path,
+          switch (operator) {
+            case COUNT -> Encoding.GROUP_KEY;
+            case MIN, MAX -> Encoding.SORT_KEY;
+            case NUMBER_COUNT, INTEGER_SUM, REAL_SUM, ABSOLUTE_SUM -> Encoding.NUMBER;
+          });
+    }
+  }
+
+  /// A column that a [Reducer] reads: a field, or the encoded values at a path of a JSON field.
+  public record Input(FieldSchema field, List<String> path, Encoding encoding) {
+    /// Returns the field itself if `path` is empty.
+    public static Input of(FieldSchema field, List<String> path, Encoding ofJson) {
+      return new Input(field, path, path.isEmpty() ? Encoding.STORED : ofJson);
+    }
+
+    public DataType type() {
+      return switch (encoding) {
+        case STORED -> field.type();
+        case SORT_KEY, GROUP_KEY -> DataType.VARCHAR;
+        case NUMBER -> DataType.DOUBLE;
+      };
+    }
+  }
+
+  /// The form of the values of an [Input]. A JSON value that has no such form is null.
+  public enum Encoding {
+    /// The column of a field.
+    STORED,
+    /// Bytes that sort as the JSON scalars do, and are equal if those are.
+    SORT_KEY,
+    /// Like `SORT_KEY`, but also for arrays and objects, which follow the scalars.
+    GROUP_KEY,
+    /// JSON numbers.
+    NUMBER
+  }
 
   /// An aggregate whose partial results can be merged. The sums of no values are zero.
   public enum Operator {
     /// The number of values, as INT64.
     COUNT,
-    /// The sum of integers, as INT64. It is null if a running total has overflowed, but merging
-    /// loses that. Partial sums are therefore valid only if `ABSOLUTE_SUM` is in range.
+    /// The number of the values at a JSON path that are numbers, as INT64.
+    NUMBER_COUNT,
+    /// The sum of integers modulo 2^64, as INT64. It is thus independent of their order, and
+    /// `REAL_SUM` shows whether it has overflowed.
     INTEGER_SUM,
     /// The sum, as DOUBLE.
     REAL_SUM,
-    /// The sum of the absolute values, as DOUBLE. It bounds the running totals in any order.
+    /// The sum of the absolute values, as DOUBLE. Only the proxies of earlier builds request it.
     ABSOLUTE_SUM,
     /// The smallest value, or null.
     MIN,
@@ -44,10 +104,22 @@ public record Reduction(List<Key> keys, List<Measure> measures, int limit) {
     return measures.isEmpty();
   }
 
-  /// Returns the distinct fields that are read.
-  public List<FieldSchema> inputs() {
-    return Stream.concat(keys.stream().map(Key::field), measures.stream().map(Measure::field))
-        .distinct()
+  /// Returns the input of each column of the result.
+  public List<Input> inputs() {
+    Encoding ofKeys = sortsRows() ? Encoding.SORT_KEY : Encoding.GROUP_KEY;
+    return Stream.concat(
+            keys.stream().map(key -> Input.of(key.field, key.path, ofKeys)),
+            measures.stream().map(Measure::input))
         .toList();
+  }
+
+  /// Returns the distinct fields that are read.
+  public List<FieldSchema> fields() {
+    return inputs().stream().map(Input::field).distinct().toList();
+  }
+
+  /// Returns this reduction with another limit.
+  public Reduction withLimit(int newLimit) {
+    return new Reduction(keys, measures, newLimit);
   }
 }

@@ -30,7 +30,7 @@ public final class FilterProfile {
   }
 
   /// Runs `work` with the profile of `span`, if it has one, as the current one of this thread.
-  public static <T> T bind(Span span, Supplier<T> work) {
+  public static <T extends @Nullable Object> T bind(Span span, Supplier<T> work) {
     FilterProfile profile = span.filterProfile();
     return profile == null ? work.get() : ScopedValue.where(CURRENT, profile).call(work::get);
   }

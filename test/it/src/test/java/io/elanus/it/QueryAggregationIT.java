@@ -32,6 +32,10 @@ class QueryAggregationIT {
   private static final Gson GSON = new Gson();
   private static final int KEYS = 6000;
 
+  /// In ascending order.
+  private static final List<Object> RANKS =
+      List.of(false, true, -2.5, 0L, 7L, Long.MAX_VALUE - 1, Long.MAX_VALUE, "", "7", "é");
+
   private static final BackgroundWork background = BackgroundWork.onFreePort();
 
   @AutoClose private static final Elanus db = Elanus.inMemory(background.settings(Map.of()));
@@ -42,8 +46,14 @@ class QueryAggregationIT {
   /// The live rows, oldest first.
   private final List<Row> rows = new ArrayList<>();
 
-  /// The absolute values of `big` sum beyond INT64, which makes the proxy scan in key order.
-  private record Row(String id, @Nullable String shop, double price, long big, List<Integer> v) {}
+  /// The absolute values of `big` sum beyond INT64. `rank` is a dynamic key of mixed types.
+  private record Row(
+      String id,
+      @Nullable String shop,
+      double price,
+      long big,
+      @Nullable Object rank,
+      List<Integer> v) {}
 
   @AfterEach
   void close() {
@@ -56,7 +66,7 @@ class QueryAggregationIT {
         """
         {'collectionName':'%s','params':{'shardsNum':3,'consistencyLevel':'Strong'},
          'indexParams':[{'fieldName':'v','metricType':'L2','indexType':'FLAT'}],
-         'schema':{'fields':[
+         'schema':{'enableDynamicField':true,'fields':[
           {'fieldName':'id','dataType':'VarChar','isPrimary':true,'elementTypeParams':{'max_length':20}},
           {'fieldName':'shop','dataType':'VarChar','nullable':true,'elementTypeParams':{'max_length':20}},
           {'fieldName':'price','dataType':'Double'},
@@ -77,7 +87,8 @@ class QueryAggregationIT {
       String id = "k\"" + rng.nextInt(KEYS);
       String shop = rng.nextInt(10) == 0 ? null : "shop no. " + rng.nextInt(40);
       long big = rng.nextInt(2) == 0 ? 1L << 54 : -1L << 54;
-      batch.put(id, new Row(id, shop, rng.nextInt(400) / 4.0, big, List.of(0, 0)));
+      Object rank = rng.nextInt(10) == 0 ? null : RANKS.get(rng.nextInt(RANKS.size()));
+      batch.put(id, new Row(id, shop, rng.nextInt(400) / 4.0, big, rank, List.of(0, 0)));
     }
     return List.copyOf(batch.values());
   }
@@ -125,9 +136,14 @@ class QueryAggregationIT {
   private void compare(String state) {
     for (int i = 0; i < Scale.rounds(3, 25); i++) {
       int above = i == 0 ? -1 : i == 1 ? 100 : rng.nextInt(100);
-      Map<String, Row> newest = new TreeMap<>();
-      rows.stream().filter(row -> row.price > above).forEach(row -> newest.put(row.id, row));
-      List<Row> matches = List.copyOf(newest.values());
+      List<Row> matches =
+          rows.stream()
+              .filter(row -> row.price > above)
+              .sorted(Comparator.comparing(Row::id))
+              .toList();
+      Map<String, Row> byKey = new TreeMap<>();
+      matches.forEach(row -> byKey.put(row.id, row));
+      List<Row> newest = List.copyOf(byKey.values());
       Map<String, Object> query = new HashMap<>();
       query.put("collectionName", "c");
       query.put("filter", "price > " + above);
@@ -137,7 +153,8 @@ class QueryAggregationIT {
       query.putAll(Map.of("offset", offset, "limit", limit));
       assertThat(query(query, "orderByFields", List.of("shop:desc", "price"), "id", "price"))
           .as("%s: %s", state, query)
-          .isEqualTo(sorted(matches).skip(offset).limit(limit).toList());
+          .isEqualTo(sorted(newest).skip(offset).limit(limit).toList());
+      compareRanks(state, query, matches, newest);
       query.put("groupByFields", List.of("shop"));
       String[] outputs = {"shop", "count(*)", "avg(price)", "max(id)"};
       for (List<String> order : List.of(List.<String>of(), List.of("count(*)"))) {
@@ -146,6 +163,41 @@ class QueryAggregationIT {
             .isEqualTo(grouped(matches, !order.isEmpty()).skip(offset).limit(limit).toList());
       }
     }
+  }
+
+  private void compareRanks(
+      String state, Map<String, Object> page, List<Row> matches, List<Row> newest) {
+    Comparator<Row> byRank =
+        Comparator.comparingInt(row -> row.rank == null ? RANKS.size() : RANKS.indexOf(row.rank));
+    assertThat(query(page, "orderByFields", List.of("rank", "price:desc"), "id"))
+        .as("%s: %s", state, page)
+        .isEqualTo(
+            newest.stream()
+                .sorted(byRank.thenComparingDouble(row -> -row.price))
+                .skip((Integer) page.get("offset"))
+                .limit((Integer) page.get("limit"))
+                .map(Row::id)
+                .toList());
+
+    Map<Row, Integer> counts = new TreeMap<>(byRank);
+    matches.forEach(row -> counts.merge(row, 1, Integer::sum));
+    List<String> groups = new ArrayList<>();
+    counts.forEach((row, count) ->
+        groups.add(
+            "%s %d %d %s".formatted(row.rank, count, row.rank == null ? 0 : count, row.rank)));
+    Map<String, Object> grouping = new HashMap<>(page);
+    grouping.putAll(Map.of("offset", 0, "limit", 100, "groupByFields", List.of("rank")));
+    assertThat(
+            query(
+                grouping,
+                "orderByFields",
+                List.of("rank"),
+                "rank",
+                "count(*)",
+                "count(rank)",
+                "max(rank)"))
+        .as("%s: %s", state, grouping)
+        .isEqualTo(groups);
   }
 
   private void compareTotals(String state, Map<String, Object> query, List<Row> matches) {
@@ -169,7 +221,12 @@ class QueryAggregationIT {
       groups.computeIfAbsent(String.valueOf(row.shop), _ -> new ArrayList<>()).add(row);
     }
     return groups.values().stream()
-        .sorted(Comparator.comparingInt(group -> byCount ? group.size() : 0))
+        .sorted(
+            Comparator.<List<Row>>comparingInt(group -> byCount ? group.size() : 0)
+                .thenComparing(group -> group.getFirst().id)
+                .thenComparing(
+                    group -> group.getFirst().shop,
+                    Comparator.nullsLast(Comparator.naturalOrder())))
         .map(group ->
             "%s %d %s %s"
                 .formatted(
@@ -201,17 +258,47 @@ class QueryAggregationIT {
   }
 
   @Test
-  void sumOverflowsIfItsRunningTotalInKeyOrderDoes() {
+  void sumAndAverageOfADynamicKeySkipWhatIsNotANumber() {
+    create("mixed");
+    List<Object> ranks = List.of(1, 1.0, 2.5, "3", true, List.of(4));
+    for (int i = 0; i < ranks.size(); i++) {
+      write(
+          "entities/insert",
+          "mixed",
+          List.of(new Row("k" + i, "s", i, i, ranks.get(i), List.of(0, 0))));
+    }
+    Map<String, Object> all = Map.of("collectionName", "mixed", "filter", "");
+
+    assertThat(
+            query(
+                all,
+                "groupByFields",
+                List.of(),
+                "sum(rank)",
+                "avg(rank)",
+                "count(rank)",
+                "min(rank)"))
+        .containsExactly("4.5 1.5 6 true");
+  }
+
+  @Test
+  void sumOverflowsOnlyIfItsResultDoes() {
     create("sums");
     long[] values = {-5, Long.MAX_VALUE, 1, 5, -9};
     for (int i = 0; i < values.length; i++) {
-      write("entities/insert", "sums", List.of(new Row("k" + i, "s", i, values[i], List.of(0, 0))));
+      write(
+          "entities/insert",
+          "sums",
+          List.of(new Row("k" + i, "s", i, values[i], /* rank= */ null, List.of(0, 0))));
     }
 
     Map<String, Object> query = Map.of("collectionName", "sums", "filter", "price != 3");
     assertThat(query(query, "groupByFields", List.of(), "sum(big)"))
         .containsExactly("" + (Long.MAX_VALUE - 13));
-    String all = "{'collectionName':'sums','filter':'','outputFields':['sum(big)']}";
-    assertThat(rest.post("entities/query", all).toString()).contains("sum overflows INT64");
+    Map<String, Object> all = Map.of("collectionName", "sums", "filter", "");
+    assertThat(query(all, "groupByFields", List.of(), "sum(big)"))
+        .containsExactly("" + (Long.MAX_VALUE - 8));
+    String positive = "{'collectionName':'sums','filter':'big > 0','outputFields':['sum(big)']}";
+    assertThat(rest.post("entities/query", positive).toString()).contains("sum overflows INT64");
   }
 }

@@ -4,7 +4,9 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.eval.CompiledFilter;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /// Primary key operations on lists of rows, shared by growing and sealed segments.
 public final class PrimaryKeyRows {
@@ -13,7 +15,47 @@ public final class PrimaryKeyRows {
   /// Sorting needs two copies of the keys and of their order besides the input.
   private static final long SORT_BYTES_PER_ROW = 40;
 
+  private static final int SPARE_ROWS = 16;
+
   private PrimaryKeyRows() {}
+
+  /// Returns what [Segment#firstByKey] does for the matches of `filter`, but tests only the rows of
+  /// the lowest keys. The first rows show how many more are needed.
+  ///
+  /// @return null if evaluating the filter on the whole segment is cheaper
+  public static int @Nullable [] firstMatches(
+      Segment segment, ReadPoint point, SegmentFilter filter, long limit) {
+    long maxRows = filter.maxRowsInKeyOrder(segment.rows());
+    // An iterator's range of keys matches too many rows for an index.
+    if (limit <= 0
+        || withSpare(Math.min(limit, segment.rows())) > maxRows
+        || (filter.lowestKey() == null && segment.hasIndexesFor(filter))) {
+      return null;
+    }
+    Selection visible = segment.select(point, /* filter= */ null);
+    for (long count = withSpare(limit); count <= maxRows; ) {
+      int[] rows =
+          visible.isEmpty()
+              ? new int[0]
+              : segment.nextByKey(visible, filter.lowestKey(), (int) count);
+      WorkScope.reserve(2L * Integer.BYTES * rows.length);
+      long[] bits = filter.test(segment, rows);
+      int[] passed = BitSet.valueOf(bits).stream().map(i -> rows[i]).toArray();
+      int[] first = firstByKey(segment, passed, limit);
+      if (first.length == limit || rows.length < count) {
+        return first;
+      }
+      if (first.length == 0) {
+        return null;
+      }
+      count = Math.max(2L * rows.length, withSpare(limit * rows.length / first.length));
+    }
+    return null;
+  }
+
+  private static long withSpare(long rows) {
+    return rows + rows / 2 + SPARE_ROWS;
+  }
 
   /// Charges the current request for materializing the string keys of `rows`.
   public static void reserveStrings(Segment.FieldReader keys, int[] rows) {

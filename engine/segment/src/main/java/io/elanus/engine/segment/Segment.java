@@ -16,7 +16,6 @@ import io.elanus.engine.segment.format.HashedKeys;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -85,15 +84,20 @@ public interface Segment {
   /// @param limit the maximum number of rows, or -1 for all
   int[] firstByKey(Selection selection, long limit);
 
+  /// Returns, in any order, all selected rows of the lowest keys from `from` on. These are at least
+  /// `count` rows, unless there are no more.
+  ///
+  /// @param from one key, or null to start with the first
+  int[] nextByKey(Selection selection, @Nullable PrimaryKeys from, int count);
+
+  /// Returns whether there are scalar indexes that may serve `filter`.
+  boolean hasIndexesFor(SegmentFilter filter);
+
   /// Returns the primary key of each of `rows`.
   PrimaryKeys keysAt(int[] rows);
 
-  /// Returns the newest row with the key `keys[index]` that passes `test`, or -1. Deletes are
-  /// ignored. `test` may receive rows beyond [#rows].
-  int newestRow(PrimaryKeys keys, int index, IntPredicate test);
-
-  /// Returns what reads have cached about the segment's repeated keys.
-  ShadowedRows shadowedRows();
+  /// Returns the rows of `selection` that have one of `keys`, which must be distinct.
+  int[] rowsOf(HashedKeys keys, Selection selection);
 
   /// Returns all values of a field in consecutive columns, which stay valid like a [#reader].
   List<Column> chunks(FieldSchema field);

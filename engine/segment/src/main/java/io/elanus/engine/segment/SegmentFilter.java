@@ -1,5 +1,6 @@
 package io.elanus.engine.segment;
 
+import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
@@ -8,6 +9,7 @@ import io.elanus.engine.expr.eval.CompiledFilter;
 import io.elanus.engine.expr.eval.ElementFilter;
 import io.elanus.engine.expr.eval.FilterCompiler;
 import io.elanus.engine.expr.parse.FilterExpressions;
+import io.elanus.engine.expr.plan.IndexPlan;
 import io.elanus.engine.expr.rewrite.FilterRewriter;
 import io.elanus.engine.expr.source.ColumnSource;
 import io.elanus.engine.expr.tree.Condition;
@@ -17,6 +19,7 @@ import io.elanus.engine.expr.tree.PrimaryKeyLookup;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.segment.format.HashedKeys;
 import io.elanus.engine.segment.format.ZonePredicate;
+import io.elanus.engine.segment.memory.FilterIndexes;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -38,7 +41,30 @@ public final class SegmentFilter {
   /// The same for JSON, because fetched documents are parsed, while those in place are shredded.
   private static final int SPARSE_JSON_CANDIDATE_RATIO = 2048;
 
+  /// Only this many of a filter's fields earn an index.
+  private static final int MAX_AUTOMATIC_INDEXES = 8;
+
+  /// A scan earns an index only if at most one in this many of its rows has matched.
+  private static final int MIN_SELECTIVITY_RATIO = 4;
+
+  /// Bounds the cost per row that a scan earns, because an index may replace only a part of it.
+  private static final int MAX_EARNED_COST = 8;
+
+  /// The cost of fetching a row and testing it, measured in comparisons of numbers.
+  private static final int FETCH_COST = 256;
+
+  /// The same if its JSON must be parsed.
+  private static final int JSON_FETCH_COST = 2048;
+
+  /// What comparing a string key adds to a scan. No zone map or index spares an iterator that.
+  private static final int STRING_KEY_COST = 32;
+
+  /// However expensive a scan is, at most one in this many rows is tested in key order instead.
+  private static final int MIN_KEY_ORDER_RATIO = 8;
+
   private final CompiledFilter predicate;
+  private final List<FilterIndexes.Kind> automaticIndexes;
+  private final @Nullable PrimaryKeys lowestKey;
   private final List<FieldSchema> fields;
   private final @Nullable HashedKeys lookup;
   private final @Nullable CompiledFilter residual;
@@ -59,6 +85,13 @@ public final class SegmentFilter {
     Expr expr = FilterRewriter.rewrite(parsed);
     this.predicate = FilterCompiler.compile(expr);
     this.fields = fieldsOf(expr, schema);
+    this.automaticIndexes =
+        ExprAnalysis.indexableFields(expr)
+            .distinct()
+            .limit(MAX_AUTOMATIC_INDEXES)
+            .map(field -> new FilterIndexes.Kind(field, /* params= */ null))
+            .toList();
+    this.lowestKey = ExprAnalysis.lowestKey(expr);
     PrimaryKeyLookup byKey = ExprAnalysis.primaryKeyLookup(expr);
     this.lookup = byKey == null ? null : new HashedKeys(byKey.keys());
     Expr rest = byKey == null ? null : byKey.residual();
@@ -102,24 +135,75 @@ public final class SegmentFilter {
     return RowBatches.test(segment, rows, fields, predicate);
   }
 
-  /// Clears the candidates in the bit set `words` that do not match.
+  /// Returns the indexes that could serve this filter without one of the user's.
+  public List<FilterIndexes.Kind> automaticIndexes() {
+    return automaticIndexes;
+  }
+
+  /// Returns the cost that counts towards an index after `testedRows` rows were tested.
+  public long scanCost(long testedRows) {
+    return testedRows * Math.min(predicate.cost(), MAX_EARNED_COST);
+  }
+
+  /// Returns whether an automatic index would have avoided most of the tests of a scan.
+  public static boolean isSelective(long matches, long testedRows) {
+    return testedRows > 0 && matches <= testedRows / MIN_SELECTIVITY_RATIO;
+  }
+
+  /// Returns how many of a segment's `rows` can be fetched and tested for the cost of a scan. It is
+  /// 0 if the filter has a better way, or applies only to a whole segment.
+  int maxRowsInKeyOrder(int rows) {
+    if (lookup != null || predicate.samples() || ExprAnalysis.matchesTerms(whole.expr())) {
+      return 0;
+    }
+    int scanCost =
+        Math.max(1, predicate.cost())
+            + (lowestKey instanceof PrimaryKeys.Strings ? STRING_KEY_COST : 0);
+    int fetchCost = readsJson(fields) ? JSON_FETCH_COST : FETCH_COST;
+    return rows / Math.max(MIN_KEY_ORDER_RATIO, fetchCost / scanCost);
+  }
+
+  private static boolean readsJson(List<FieldSchema> read) {
+    return read.stream().anyMatch(field -> field.type() == DataType.JSON);
+  }
+
+  /// Returns one primary key that no match is below, or null if none is known.
+  @Nullable PrimaryKeys lowestKey() {
+    return lowestKey;
+  }
+
+  /// Clears the candidates of `plan` in the bit set `words` that do not match. Tests only the
+  /// conditions that the plan leaves open.
   ///
   /// @param source the rows of `segment` from `firstRow` on, which `words` refers to
-  public void retainMatching(Segment segment, ColumnSource source, int firstRow, long[] words) {
+  /// @return the number of rows that were tested
+  public int retainMatching(
+      IndexPlan plan, Segment segment, ColumnSource source, int firstRow, long[] words) {
+    if (plan.isExact()) {
+      return 0;
+    }
     RowSet found = RowSet.of(words, source.rows());
-    boolean readsJson = fields.stream().anyMatch(field -> field.type() == DataType.JSON);
-    int ratio = readsJson ? SPARSE_JSON_CANDIDATE_RATIO : SPARSE_CANDIDATE_RATIO;
-    if (found.cardinality() > source.rows() / ratio) {
-      predicate.retainMatching(source, words);
-      return;
+    int count = found.cardinality();
+    if (count == 0) {
+      return 0;
+    }
+    CompiledFilter rest = predicate.residual(plan);
+    List<FieldSchema> read = rest.readFields();
+    int ratio = readsJson(read) ? SPARSE_JSON_CANDIDATE_RATIO : SPARSE_CANDIDATE_RATIO;
+    if (count > source.rows() / ratio) {
+      rest.retainMatching(source, words);
+      return count;
     }
     int[] candidates = Selection.of(found).toRows();
-    long[] passed = test(segment, Arrays.stream(candidates).map(row -> firstRow + row).toArray());
+    long[] passed =
+        RowBatches.test(
+            segment, Arrays.stream(candidates).map(row -> firstRow + row).toArray(), read, rest);
     for (int i = 0; i < candidates.length; i++) {
       if ((passed[i >> 6] >>> i & 1) == 0) {
         words[candidates[i] >> 6] &= ~(1L << candidates[i]);
       }
     }
+    return count;
   }
 
   /// Returns the fields that the filter reads.

@@ -5,9 +5,7 @@ import io.elanus.base.column.VectorOrdinals;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.RowSet;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.function.IntPredicate;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// The rows of a segment that a read may see, represented as a prefix, a bit set or a short sorted
@@ -93,18 +91,6 @@ public final class Selection {
       words[w] &= ~removed[w];
     }
     return of(RowSet.of(words, bound));
-  }
-
-  /// Returns the selected rows that are set in `other`.
-  public Selection intersect(BitSet other) {
-    BitSet both = other.isEmpty() ? other : BitSet.valueOf(words());
-    both.and(other);
-    return of(RowSet.of(Arrays.copyOf(both.toLongArray(), (bound + 63) >> 6), bound));
-  }
-
-  /// Returns the selected rows in ascending order.
-  public IntStream stream() {
-    return BitSet.valueOf(words()).stream();
   }
 
   /// Returns the selected rows that pass `test`.

@@ -118,9 +118,7 @@ class FilterProfileTest {
     segment.attachScalarIndex("num", SegmentFixtures.NUMBER, LazyIndex.of(index, _ -> {}));
     assertThat(explain("num < 5 and real != 1"))
         .containsExactly(
-            new Entry("num < 5", "scalar index", 5, 20),
-            new Entry("num < 5", "scan", 5, 40),
-            new Entry("real != 1.0", "scan", 5, 20));
+            new Entry("num < 5", "scalar index", 5, 20), new Entry("real != 1.0", "scan", 5, 20));
   }
 
   @Test

@@ -195,27 +195,24 @@ public interface QueryNodeService {
   /// @param rows the address of each key, for [QueryNodeService#fetch]
   /// @param count the number of matching rows or, with a limit, of returned rows
   /// @param work the work that the node did
-  /// @param reduced null if no reduction was requested, if there are too many groups, or if the
-  ///   node predates reductions
-  /// @param isFinal whether the segments have no rows after the read timestamp, so that a later
-  ///   read finds no other keys in them
+  /// @param reduced null if no reduction was requested, if a sort has met too many superseded rows,
+  ///   or if the node predates reductions
   record SegmentRows(
       PrimaryKeys keys,
       long[] rowTs,
       RowRef[] rows,
       long count,
       WorkCounts work,
-      @Nullable ReducedRows reduced,
-      boolean isFinal) {
+      @Nullable ReducedRows reduced) {
     public SegmentRows(PrimaryKeys keys, long[] rowTs, RowRef[] rows, long count, WorkCounts work) {
-      this(keys, rowTs, rows, count, work, /* reduced= */ null, /* isFinal= */ false);
+      this(keys, rowTs, rows, count, work, /* reduced= */ null);
     }
   }
 
-  /// The reduction of a node's newest matching row of each primary key.
+  /// The reduction of a node's matches. Sorted rows have distinct primary keys.
   ///
   /// @param columns as described by [Reduction]
-  /// @param keyRanges for groups, the lowest and the highest key of those rows in each segment
+  /// @param keyRanges empty; the delegators of earlier builds fail without it
   record ReducedRows(List<Column> columns, List<PrimaryKeys> keyRanges) {}
 
   /// Requests the BM25 statistics for `request` from `segments` as of `snapshot`.

@@ -101,8 +101,7 @@ public sealed interface ReadResponse {
   /// @param columns as described by [io.elanus.base.reduce.Reduction]
   /// @param mayRepeatKeys whether sorted rows may include some that a newer match of their primary
   ///   key supersedes
-  /// @param repeatedKeys the keys whose superseded rows groups may include, or null for none
-  record Reduced(List<Column> columns, boolean mayRepeatKeys, @Nullable PrimaryKeys repeatedKeys) {}
+  record Reduced(List<Column> columns, boolean mayRepeatKeys) {}
 
   /// The BM25 corpus statistics of a shard.
   ///

@@ -1,15 +1,19 @@
 package io.elanus.engine.expr.eval;
 
 import io.elanus.base.error.Invariant;
+import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.node.FilterNode;
+import io.elanus.engine.expr.node.LogicNodes;
 import io.elanus.engine.expr.plan.AccessPath;
 import io.elanus.engine.expr.plan.IndexPlan;
 import io.elanus.engine.expr.plan.IndexPlanner;
 import io.elanus.engine.expr.source.ChunkCursor;
 import io.elanus.engine.expr.source.ColumnSource;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// A filter that is ready to be evaluated on any [ColumnSource] of its schema. Bit sets are
@@ -31,6 +35,20 @@ public final class CompiledFilter {
 
   List<FieldSchema> fields() {
     return fields;
+  }
+
+  /// Returns the fields that an evaluation reads, which are fewer than all in a [#residual].
+  public List<FieldSchema> readFields() {
+    Set<FieldId> ids = new HashSet<>();
+    root.collectFields(ids);
+    return fields.stream().filter(field -> ids.contains(field.id())).toList();
+  }
+
+  /// Returns the conditions that remain to be tested on the rows of `plan`, a plan of this filter.
+  public CompiledFilter residual(IndexPlan plan) {
+    return root instanceof LogicNodes.Junction junction
+        ? new CompiledFilter(junction.withoutProven(plan), fields, sampleFactor)
+        : this;
   }
 
   /// Returns the relative cost per row; see [FilterNode#cost].
@@ -60,10 +78,15 @@ public final class CompiledFilter {
     run(source, fromRow, toRow, null, outBits);
   }
 
+  /// Returns whether the filter has a `random_sample`.
+  public boolean samples() {
+    return sampleFactor < 1;
+  }
+
   /// Applies the filter's `random_sample`, if any, to `passing` in place. The fraction refers to a
   /// whole segment, so call this once after all ranges are evaluated.
   public void sample(long[] passing) {
-    if (sampleFactor < 1) {
+    if (samples()) {
       RowSampler.sample(passing, sampleFactor);
     }
   }

@@ -26,7 +26,6 @@ import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.ExprAnalysis;
 import io.elanus.engine.expr.tree.FieldRef;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -175,14 +174,11 @@ public final class FilterCompiler {
     return new JsonPathNode(slot(field), field.path(), predicate);
   }
 
-  /// Compiles operands and orders them by cost. The sort is stable, so compilation is
-  /// deterministic.
   private List<FilterNode> nodes(List<Expr> operands) {
     List<FilterNode> nodes = new ArrayList<>(operands.size());
     for (Expr operand : operands) {
       nodes.add(node(operand));
     }
-    nodes.sort(Comparator.comparingInt(FilterNode::cost));
     return nodes;
   }
 

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// The key of a grouping search: one or more scalar fields, or a path in a JSON field.
 ///
 /// @param path the path within a JSON field; empty for the field itself
-/// @param jsonType the required type of the JSON value, or null to group by raw JSON text
+/// @param jsonType the required type of the JSON value, or null to group by canonical JSON text
 /// @param strict whether a missing or mistyped JSON value is an error; otherwise it counts as null
 /// @param others the remaining scalar fields of a composite key
 public record GroupKey(

@@ -19,6 +19,7 @@ import io.elanus.engine.expr.index.ValueIndexBuilder.KeySink;
 import io.elanus.engine.expr.index.ValueIndexBuilder.KeySource;
 import io.elanus.engine.expr.json.JsonIndexKeys;
 import io.elanus.engine.expr.json.JsonScalarExtractor;
+import io.elanus.engine.expr.tree.FieldRef;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -55,21 +56,40 @@ public final class ScalarIndexBuilder {
       return new ScalarIndex(
           Kind.GRAMS, path, gramLength, List.of(), ValueIndexBuilder.build(rows, grams, workspace));
     }
-    if (isJson) {
-      int types = typesOf(params.getOrDefault(IndexParamKeys.JSON_CAST_TYPE, ""));
-      KeySource keys =
-          sink -> {
-            JsonIndexKeys json = new JsonIndexKeys(types, sink);
-            forEachValue(
-                column,
-                (row, text) -> {
-                  workspace.checkCancelled();
-                  json.add(row, text, path);
-                });
-          };
-      return new ScalarIndex(
-          Kind.JSON, path, types, List.of(), ValueIndexBuilder.build(rows, keys, workspace));
-    }
+    return isJson
+        ? ofJson(
+            column,
+            path,
+            typesOf(params.getOrDefault(IndexParamKeys.JSON_CAST_TYPE, "")),
+            workspace)
+        : ofValues(field, column, workspace);
+  }
+
+  /// Builds an index of the values of a field, or of the scalars and array elements at a JSON path.
+  public static ScalarIndex build(FieldRef field, Column column, Workspace workspace) {
+    return field.isJson()
+        ? ofJson(column, field.path(), JsonIndexKeys.ALL_AT_PATH, workspace)
+        : ofValues(field.field(), column, workspace);
+  }
+
+  private static ScalarIndex ofJson(
+      Column column, List<String> path, int types, Workspace workspace) {
+    KeySource keys =
+        sink -> {
+          JsonIndexKeys json = new JsonIndexKeys(types, sink);
+          forEachValue(
+              column,
+              (row, text) -> {
+                workspace.checkCancelled();
+                json.add(row, text, path);
+              });
+        };
+    return new ScalarIndex(
+        Kind.JSON, path, types, List.of(), ValueIndexBuilder.build(column.rows(), keys, workspace));
+  }
+
+  private static ScalarIndex ofValues(FieldSchema field, Column column, Workspace workspace) {
+    int rows = column.rows();
     return switch (field.type()) {
       case GEOMETRY -> SpatialGrid.buildIndex(column, workspace);
       case ARRAY -> {

@@ -39,6 +39,11 @@ public record ScalarIndex(
     return new ScalarIndex(Kind.VALUES, List.of(), /* detail= */ 0, List.of(), values);
   }
 
+  /// Returns whether the keys are the values of the column, or those at `jsonPath`.
+  public boolean hasValuesAt(List<String> jsonPath) {
+    return kind == Kind.VALUES || (kind == Kind.JSON && path.equals(jsonPath));
+  }
+
   /// Returns whether each row has at most one key.
   public boolean isSingleValued() {
     return kind == Kind.VALUES && detail == 0;

@@ -37,6 +37,9 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
 
   private static final int NESTED = 64;
 
+  /// All type flags.
+  public static final int ALL_AT_PATH = ALL & ~NESTED;
+
   /// Set in the type byte to distinguish it from the first length byte of a path step.
   private static final int TYPE_MARK = 0x80;
 

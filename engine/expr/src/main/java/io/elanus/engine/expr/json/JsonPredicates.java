@@ -177,10 +177,16 @@ public final class JsonPredicates {
 
     @Override
     public @Nullable List<JsonIndexKeys.TypedRange> indexRanges() {
-      byte[] prefix = pattern instanceof LikePattern like ? like.prefix() : new byte[0];
-      return prefix.length == 0
+      String prefix =
+          pattern instanceof LikePattern like
+              ? new String(like.prefix(), StandardCharsets.UTF_8)
+              : "";
+      // An unpaired surrogate matches a question mark, but has another key.
+      String indexed = prefix.contains("?") ? prefix.substring(0, prefix.indexOf('?')) : prefix;
+      boolean isExact = pattern.equals(LikePattern.startingWith(indexed));
+      return indexed.isEmpty()
           ? null
-          : List.of(JsonIndexKeys.startingWith(prefix, /* isExact= */ false));
+          : List.of(JsonIndexKeys.startingWith(indexed.getBytes(StandardCharsets.UTF_8), isExact));
     }
 
     @Override

@@ -3,8 +3,6 @@ package io.elanus.engine.expr.json;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.work.WorkScope;
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
@@ -16,11 +14,11 @@ import tools.jackson.core.JsonToken;
 public final class JsonScalarExtractor implements JsonPathReader.ValuePredicate {
   private final @Nullable DataType type;
   private final ColumnBuilder out;
-  private byte[] document = {};
 
   /// Creates an extractor that appends to `out`.
   ///
-  /// @param type BOOL, VARCHAR or an integer type; null extracts the raw JSON text of any value
+  /// @param type BOOL, VARCHAR or an integer type; null extracts the canonical JSON text of any
+  ///   value
   public JsonScalarExtractor(@Nullable DataType type, ColumnBuilder out) {
     this.type = type;
     this.out = out;
@@ -39,7 +37,7 @@ public final class JsonScalarExtractor implements JsonPathReader.ValuePredicate 
   /// Appends the value at `path`. Returns false and appends nothing if the value is missing, null
   /// or of another type.
   public boolean extract(byte[] json, List<String> path) {
-    document = json;
+
     return JsonPathReader.evaluate(json, 0, json.length, path, this);
   }
 
@@ -55,8 +53,7 @@ public final class JsonScalarExtractor implements JsonPathReader.ValuePredicate 
       return false;
     }
     if (type == null) {
-      out.addBytes(rawJson(parser, token));
-      return true;
+      return addText(CanonicalJson.of(parser, token));
     }
     if (type == DataType.BOOL) {
       return JsonPredicates.isBool(token) && addBool(token == JsonToken.VALUE_TRUE);
@@ -67,19 +64,6 @@ public final class JsonScalarExtractor implements JsonPathReader.ValuePredicate 
     return token == JsonToken.VALUE_NUMBER_INT
         && JsonPredicates.isLong(parser, token)
         && addInteger(parser.getLongValue());
-  }
-
-  private byte[] rawJson(JsonParser parser, JsonToken token) {
-    int from = (int) parser.currentTokenLocation().getByteOffset();
-    if (token.isNumeric()) {
-      return parser.getString().getBytes(StandardCharsets.US_ASCII);
-    }
-    if (token == JsonToken.VALUE_STRING) {
-      int _ = parser.getStringLength(); // Forces the lazy parser past the string.
-    } else {
-      parser.skipChildren();
-    }
-    return Arrays.copyOfRange(document, from, (int) parser.currentLocation().getByteOffset());
   }
 
   private boolean addBool(boolean value) {

@@ -1,70 +1,145 @@
 package io.elanus.engine.expr.json;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.reduce.Reduction;
 import io.elanus.base.schema.DataType;
-import java.util.List;
+import io.elanus.base.work.WorkScope;
+import io.elanus.engine.expr.index.SortableKeys;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.StringJoiner;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
-/// Builds the sort keys for ordering rows by a JSON path. The order is false, true, numbers,
-/// strings. Any other value, and a missing one, has a null key.
+/// Encodes the values at a JSON path as bytes by which rows can be sorted and grouped. The order is
+/// false, true, numbers, strings. Values that a filter finds equal, such as 1 and 1.0, have the
+/// same key. A missing value and JSON's null have none.
 ///
-/// The static method is thread-safe.
-public final class JsonSortKeys {
-  /// The type rank: 0 for false, 1 for true, 2 for a number and 3 for a string.
-  private final ColumnBuilder kinds;
+/// A key is a byte for the kind of value, followed by:
+///
+/// - for a number, the nearest double as an index key, and then in two bytes by how much an integer
+///   differs from that;
+/// - for a string, its UTF-8;
+/// - for an array or object, its [CanonicalJson].
+///
+/// The static methods are thread-safe.
+public final class JsonSortKeys implements JsonPathReader.ValuePredicate {
+  private static final byte FALSE = 0;
+  private static final byte TRUE = 1;
+  private static final byte NUMBER = 2;
+  private static final byte STRING = 3;
+  private static final byte CONTAINER = 4;
 
-  private final ColumnBuilder numbers;
-  private final ColumnBuilder strings;
+  private final Reduction.Encoding encoding;
+  private final ColumnBuilder out;
 
-  private JsonSortKeys(int rows) {
-    kinds = new ColumnBuilder(DataType.INT8, /* dim= */ 0, rows);
-    numbers = new ColumnBuilder(DataType.DOUBLE, /* dim= */ 0, rows);
-    strings = new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, rows);
+  private JsonSortKeys(Reduction.Input input, int rows) {
+    this.encoding = input.encoding();
+    this.out = new ColumnBuilder(input.type(), /* dim= */ 0, rows);
   }
 
-  /// Returns three columns to compare in order: type rank, numeric value and string value. Each has
-  /// one row per row of the JSON column `documents`.
-  public static List<Column> of(Column documents, List<String> path) {
-    JsonSortKeys keys = new JsonSortKeys(documents.rows());
-    JsonPathReader.ValuePredicate appender = keys.new KeyAppender();
-    for (int row = 0; row < documents.rows(); row++) {
-      byte[] json = documents.isNull(row) ? new byte[0] : documents.bytesAt(row);
-      boolean _ = JsonPathReader.evaluate(json, 0, json.length, path, appender);
+  /// Returns the values of `input`, given the column of its field.
+  public static Column encode(Reduction.Input input, Column stored) {
+    if (input.encoding() == Reduction.Encoding.STORED) {
+      return stored;
     }
-    return List.of(keys.kinds.build(), keys.numbers.build(), keys.strings.build());
+    JsonSortKeys keys = new JsonSortKeys(input, stored.rows());
+    for (int row = 0; row < stored.rows(); row++) {
+      WorkScope.checkCancelled();
+      byte[] json = stored.isNull(row) ? new byte[0] : stored.bytesAt(row);
+      if (!JsonPathReader.evaluate(json, 0, json.length, input.path(), keys)) {
+        keys.out.addNull();
+      }
+    }
+    return keys.out.build();
   }
 
-  /// Appends one row to the three columns. It is a predicate only to reuse the path lookup; its
-  /// result is ignored.
-  private final class KeyAppender implements JsonPathReader.ValuePredicate {
-    @Override
-    public boolean whenMissing() {
-      kinds.addNull();
-      numbers.addNull();
-      strings.addNull();
+  /// Returns a JSON column of objects that have the value of each of `keys` under its name.
+  ///
+  /// @param keys at least one column; all have the same number of rows
+  public static Column decode(SequencedMap<String, Column> keys) {
+    int rows = keys.firstEntry().getValue().rows();
+    ColumnBuilder objects = new ColumnBuilder(DataType.JSON, /* dim= */ 0, rows);
+    for (int row = 0; row < rows; row++) {
+      StringJoiner object = new StringJoiner(",", "{", "}");
+      for (Map.Entry<String, Column> member : keys.entrySet()) {
+        Column column = member.getValue();
+        String value = column.isNull(row) ? "null" : textOf(column.bytesAt(row));
+        object.add(CanonicalJson.quote(member.getKey()) + ":" + value);
+      }
+      objects.addBytes(object.toString().getBytes(UTF_8));
+    }
+    return objects.build();
+  }
+
+  private static String textOf(byte[] key) {
+    return switch (key[0]) {
+      case FALSE -> "false";
+      case TRUE -> "true";
+      case NUMBER -> numberOf(ByteBuffer.wrap(key, 1, key.length - 1));
+      case STRING -> CanonicalJson.quote(new String(key, 1, key.length - 1, UTF_8));
+      default -> new String(key, 1, key.length - 1, UTF_8);
+    };
+  }
+
+  private static String numberOf(ByteBuffer key) {
+    double nearest =
+        Double.longBitsToDouble(Subcolumn.flipNegative(key.getLong() ^ Long.MIN_VALUE));
+    int difference = (short) (key.getShort() ^ Short.MIN_VALUE);
+    return difference == 0
+        ? CanonicalJson.number(nearest)
+        : Long.toString(wrap(nearest) + difference);
+  }
+
+  /// Converts modulo 2^64, because the largest integers round to 2^63.
+  private static long wrap(double integral) {
+    return integral == 0x1p63 ? Long.MIN_VALUE : (long) integral;
+  }
+
+  @Override
+  public boolean whenMissing() {
+    return false;
+  }
+
+  /// Appends the current value if it has an encoding, and returns whether it did.
+  @Override
+  public boolean test(JsonParser parser, JsonToken token) {
+    if (JsonPredicates.isLong(parser, token)) {
+      long integer = parser.getLongValue();
+      addNumber((double) integer, (int) (integer - wrap((double) integer)));
+    } else if (token.isNumeric()) {
+      addNumber(parser.getDoubleValue(), /* difference= */ 0);
+    } else if (encoding == Reduction.Encoding.NUMBER) {
+      return false;
+    } else if (JsonPredicates.isBool(token)) {
+      out.addBytes(new byte[] {token == JsonToken.VALUE_TRUE ? TRUE : FALSE});
+    } else if (token == JsonToken.VALUE_STRING) {
+      addText(STRING, parser.getString());
+    } else if (token.isStructStart() && encoding == Reduction.Encoding.GROUP_KEY) {
+      addText(CONTAINER, CanonicalJson.of(parser, token));
+    } else {
       return false;
     }
+    return true;
+  }
 
-    @Override
-    public boolean test(JsonParser parser, JsonToken token) {
-      boolean isText = token == JsonToken.VALUE_STRING;
-      if (!isText && !token.isNumeric() && !JsonPredicates.isBool(token)) {
-        return whenMissing();
-      }
-      kinds.addInteger(isText ? 3 : token.isNumeric() ? 2 : token == JsonToken.VALUE_TRUE ? 1 : 0);
-      if (token.isNumeric()) {
-        numbers.addDouble(parser.getDoubleValue());
-      } else {
-        numbers.addNull();
-      }
-      if (isText) {
-        strings.addString(parser.getString());
-      } else {
-        strings.addNull();
-      }
-      return true;
+  private void addNumber(double nearest, int difference) {
+    if (encoding == Reduction.Encoding.NUMBER) {
+      out.addDouble(nearest);
+      return;
     }
+    ByteBuffer key = ByteBuffer.allocate(1 + Long.BYTES + Short.BYTES);
+    key.put(NUMBER)
+        .put(SortableKeys.ofReal(nearest))
+        .putShort((short) (difference ^ Short.MIN_VALUE));
+    out.addBytes(key.array());
+  }
+
+  private void addText(byte kind, String text) {
+    out.addString((char) kind + text);
   }
 }

@@ -1,9 +1,12 @@
 package io.elanus.engine.expr.node;
 
+import io.elanus.base.id.FieldId;
 import io.elanus.engine.expr.plan.AccessPath;
 import io.elanus.engine.expr.plan.IndexPlanner;
 import io.elanus.engine.expr.source.ChunkCursor;
 import io.elanus.engine.expr.tree.Condition;
+import io.elanus.engine.expr.tree.ExprAnalysis;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Wraps a leaf of a filter to report its work to `explain`. A leaf names its method through
@@ -19,6 +22,10 @@ public final class ConditionNode extends FilterNode {
     this.leaf = leaf;
   }
 
+  public Condition condition() {
+    return condition;
+  }
+
   @Override
   public void eval(ChunkCursor chunk, long[] mask, long[] trueRows, long[] trueOrUnknown) {
     leaf.eval(chunk, mask, trueRows, trueOrUnknown);
@@ -29,6 +36,11 @@ public final class ConditionNode extends FilterNode {
   public @Nullable AccessPath plan(IndexPlanner planner, boolean truth) {
     AccessPath path = leaf.plan(planner, truth);
     return path == null ? null : path.serving(condition);
+  }
+
+  @Override
+  public void collectFields(Set<FieldId> ids) {
+    ids.addAll(ExprAnalysis.referencedFields(condition.expr()));
   }
 
   @Override

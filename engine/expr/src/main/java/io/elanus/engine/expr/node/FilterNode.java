@@ -1,8 +1,10 @@
 package io.elanus.engine.expr.node;
 
+import io.elanus.base.id.FieldId;
 import io.elanus.engine.expr.plan.AccessPath;
 import io.elanus.engine.expr.plan.IndexPlanner;
 import io.elanus.engine.expr.source.ChunkCursor;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// An operator of a compiled filter.
@@ -25,7 +27,9 @@ public abstract class FilterNode {
     return null;
   }
 
-  /// Returns the relative cost per row; a numeric comparison costs 1. Cheaper operands of `and` and
-  /// `or` run first.
+  /// Adds the fields that the conditions of this node read.
+  public void collectFields(Set<FieldId> ids) {}
+
+  /// Returns the relative cost per row; a numeric comparison costs 1.
   public abstract int cost();
 }

@@ -1,10 +1,15 @@
 package io.elanus.engine.expr.node;
 
+import io.elanus.base.id.FieldId;
 import io.elanus.engine.expr.plan.AccessPath;
+import io.elanus.engine.expr.plan.IndexPlan;
 import io.elanus.engine.expr.plan.IndexPlanner;
 import io.elanus.engine.expr.source.ChunkCursor;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Nodes for boolean constants and the logical operators, with SQL's three-valued logic.
@@ -96,17 +101,43 @@ public final class LogicNodes {
     }
 
     @Override
+    public void collectFields(Set<FieldId> ids) {
+      operand.collectFields(ids);
+    }
+
+    @Override
     public int cost() {
       return operand.cost();
     }
   }
 
   /// A conjunction or disjunction. Each operand is evaluated only for the rows that the earlier
-  /// ones have not decided.
+  /// ones have not decided. The cheapest runs first, until the chunks so far show which one decides
+  /// the most rows for its cost.
   public static final class Junction extends FilterNode {
     private final boolean isAnd;
     private final List<FilterNode> operands;
 
+    /// An operand with its statistics in one evaluation.
+    private static final class Operand {
+      final FilterNode node;
+      final int cost;
+
+      // These start as if the operand had decided one of two rows.
+      long evaluatedRows = 2;
+      long decidedRows = 1;
+
+      Operand(FilterNode node) {
+        this.node = node;
+        this.cost = node.cost();
+      }
+
+      double costPerDecision() {
+        return (double) cost * evaluatedRows / decidedRows;
+      }
+    }
+
+    /// Creates a junction of at least one operand.
     public Junction(boolean isAnd, List<FilterNode> operands) {
       this.isAnd = isAnd;
       this.operands = operands;
@@ -115,30 +146,56 @@ public final class LogicNodes {
     @Override
     public void eval(ChunkCursor chunk, long[] mask, long[] trueRows, long[] trueOrUnknown) {
       int words = chunk.words();
-      operands.get(0).eval(chunk, mask, trueRows, trueOrUnknown);
+      Operand[] order =
+          chunk.stateOf(this, () -> operands.stream().map(Operand::new).toArray(Operand[]::new));
+      Arrays.sort(order, Comparator.comparingDouble(Operand::costPerDecision));
+      Arrays.fill(trueRows, 0, words, isAnd ? -1L : 0);
+      Arrays.fill(trueOrUnknown, 0, words, isAnd ? -1L : 0);
       long[] nextMask = chunk.borrowBitSet();
       long[] operandTrue = chunk.borrowBitSet();
       long[] operandTrueOrUnknown = chunk.borrowBitSet();
-      for (int i = 1; i < operands.size(); i++) {
-        long undecided = 0;
-        for (int w = 0; w < words; w++) {
-          nextMask[w] = mask[w] & (isAnd ? trueOrUnknown[w] : ~trueRows[w]);
-          undecided |= nextMask[w];
-        }
-        if (undecided == 0) {
-          break;
-        }
+      int undecided = findUndecided(words, mask, trueRows, trueOrUnknown, nextMask);
+      for (int i = 0; i < order.length && undecided > 0; i++) {
         chunk.checkCancelled();
-        operands.get(i).eval(chunk, nextMask, operandTrue, operandTrueOrUnknown);
+        order[i].node.eval(chunk, nextMask, operandTrue, operandTrueOrUnknown);
         for (int w = 0; w < words; w++) {
           // Bits outside nextMask are arbitrary, but cannot change a row that is decided.
           trueRows[w] = combine(trueRows[w], operandTrue[w]);
           trueOrUnknown[w] = combine(trueOrUnknown[w], operandTrueOrUnknown[w]);
         }
+        int remaining = findUndecided(words, mask, trueRows, trueOrUnknown, nextMask);
+        order[i].evaluatedRows += undecided;
+        order[i].decidedRows += undecided - remaining;
+        undecided = remaining;
       }
       chunk.recycle(nextMask);
       chunk.recycle(operandTrue);
       chunk.recycle(operandTrueOrUnknown);
+    }
+
+    /// Writes the rows of `mask` whose result can still change to `out`, and returns their number.
+    private int findUndecided(
+        int words, long[] mask, long[] trueRows, long[] trueOrUnknown, long[] out) {
+      int count = 0;
+      for (int w = 0; w < words; w++) {
+        out[w] = mask[w] & (isAnd ? trueOrUnknown[w] : ~trueRows[w]);
+        count += Long.bitCount(out[w]);
+      }
+      return count;
+    }
+
+    /// Returns this junction, which must be a whole filter, without the conjuncts that `plan`
+    /// proves.
+    public FilterNode withoutProven(IndexPlan plan) {
+      List<FilterNode> rest = new ArrayList<>(operands);
+      rest.removeIf(operand ->
+          isAnd && operand instanceof ConditionNode leaf && plan.proves(leaf.condition()));
+      return rest.isEmpty() ? new Constant(true) : new Junction(isAnd, rest);
+    }
+
+    @Override
+    public void collectFields(Set<FieldId> ids) {
+      operands.forEach(operand -> operand.collectFields(ids));
     }
 
     private long combine(long left, long right) {

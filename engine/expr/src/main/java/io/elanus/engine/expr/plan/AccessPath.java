@@ -48,6 +48,11 @@ public abstract sealed class AccessPath {
     return this;
   }
 
+  /// Returns whether `condition` has the value that it was planned for in all rows of this path.
+  boolean proves(Condition condition) {
+    return isExact && conditions.contains(condition);
+  }
+
   /// Appends a description for explain output.
   abstract void describe(StringBuilder out);
 
@@ -218,6 +223,12 @@ public abstract sealed class AccessPath {
         }
       }
       return joined;
+    }
+
+    @Override
+    boolean proves(Condition condition) {
+      return super.proves(condition)
+          || children.stream().anyMatch(child -> child.proves(condition));
     }
 
     @Override

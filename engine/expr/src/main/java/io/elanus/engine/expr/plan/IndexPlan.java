@@ -1,5 +1,7 @@
 package io.elanus.engine.expr.plan;
 
+import io.elanus.engine.expr.tree.Condition;
+
 /// The index lookups that serve a filter on one column source.
 ///
 /// Immutable. Valid as long as that source is.
@@ -16,6 +18,11 @@ public final class IndexPlan {
   /// it.
   public boolean isExact() {
     return access.isExact;
+  }
+
+  /// Returns whether all of [#rows] satisfy `conjunct`, a condition that the whole filter implies.
+  public boolean proves(Condition conjunct) {
+    return access.proves(conjunct);
   }
 
   /// Runs the lookups and returns a new bit set with one bit per row.

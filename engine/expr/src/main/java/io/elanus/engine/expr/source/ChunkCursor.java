@@ -24,9 +24,11 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the columns of a [ColumnSource] one chunk at a time and owns the scratch memory of one
@@ -55,12 +57,15 @@ public final class ChunkCursor {
   private final ColumnSource source;
   private final Cancellation cancellation = WorkScope.cancellation();
   private final List<FieldSchema> fields;
-  private final Column[] columns;
+
+  /// By slot, the columns that have been used.
+  private final @Nullable Column[] columns;
 
   /// By slot, whether the source lacks the field, so the column is one chunk of default values.
   private final boolean[] usesDefault;
 
   private final @Nullable VariableWidthReader[] readers;
+  private final IdentityHashMap<Object, Object> states = new IdentityHashMap<>(4);
   private final ArrayDeque<long[]> free = new ArrayDeque<>();
   private final byte[] validityBytes = new byte[CHUNK_ROWS / 8];
   private byte @Nullable [] bytes;
@@ -81,9 +86,13 @@ public final class ChunkCursor {
     columns = new Column[n];
     usesDefault = new boolean[n];
     readers = new VariableWidthReader[n];
-    for (int slot = 0; slot < n; slot++) {
+  }
+
+  private Column column(int slot) {
+    Column column = columns[slot];
+    if (column == null) {
       FieldSchema field = fields.get(slot);
-      Column column = source.column(field.id());
+      column = source.column(field.id());
       if (column == null) {
         column = DefaultColumns.column(field, CHUNK_ROWS);
         usesDefault[slot] = true;
@@ -96,6 +105,18 @@ public final class ChunkCursor {
           column.type());
       columns[slot] = column;
     }
+    return column;
+  }
+
+  private boolean usesDefault(int slot) {
+    Column _ = column(slot);
+    return usesDefault[slot];
+  }
+
+  /// Returns what the immutable `node` keeps between the chunks of this evaluation.
+  @SuppressWarnings("unchecked") // A node always supplies the same type.
+  public <T> T stateOf(Object node, Supplier<T> initial) {
+    return (T) states.computeIfAbsent(node, _ -> initial.get());
   }
 
   /// Positions the cursor and checks for cancellation.
@@ -175,20 +196,20 @@ public final class ChunkCursor {
   }
 
   public DataType type(int slot) {
-    return columns[slot].type();
+    return column(slot).type();
   }
 
   /// Returns the chunk's first row in a column. A default column holds one chunk, which is always
   /// read from 0.
   private int start(int slot) {
-    return usesDefault[slot] ? 0 : from;
+    return usesDefault(slot) ? 0 : from;
   }
 
   /// Copies the validity bitmap of the chunk to `out`. A set bit means not null.
   ///
   /// @return false, leaving `out` unchanged, if the column has no nulls
   public boolean copyValidity(int slot, long[] out) {
-    MemorySegment validity = columns[slot].validity();
+    MemorySegment validity = column(slot).validity();
     if (validity == null) {
       return false;
     }
@@ -208,13 +229,13 @@ public final class ChunkCursor {
   /// Returns `length` bytes of a variable-width column, starting at the chunk's first value.
   public MemorySegment dataOf(int slot, int length) {
     touch(SCAN, length);
-    return columns[slot].data(columns[slot].offsetAt(start(slot)), length);
+    return column(slot).data(column(slot).offsetAt(start(slot)), length);
   }
 
   /// Returns the chunk's values in a fixed-width column.
   private MemorySegment values(int slot, long widthBytes) {
     touch(SCAN, widthBytes * rows);
-    return columns[slot].data(widthBytes * start(slot), widthBytes * rows);
+    return column(slot).data(widthBytes * start(slot), widthBytes * rows);
   }
 
   /// Returns the values of an INT8 or BOOL column.
@@ -316,14 +337,14 @@ public final class ChunkCursor {
   /// outside `mask` are undefined.
   public void matchTerms(int slot, TermQuery query, Analyzer analyzer, long[] mask, long[] out) {
     TermIndex terms =
-        usesDefault[slot] || from % TermIndex.BLOCK_ROWS != 0
+        usesDefault(slot) || from % TermIndex.BLOCK_ROWS != 0
             ? null
             : source.terms(fields.get(slot).id());
     if (terms == null) {
-      touch(SCAN, Columns.dataBytes(columns[slot], start(slot), start(slot) + rows));
-      TermIndex.matchUnindexed(query, columns[slot], start(slot), rows, analyzer, mask, out);
+      touch(SCAN, Columns.dataBytes(column(slot), start(slot), start(slot) + rows));
+      TermIndex.matchUnindexed(query, column(slot), start(slot), rows, analyzer, mask, out);
     } else {
-      touch("term index", terms.match(query, columns[slot], from, rows, analyzer, out));
+      touch("term index", terms.match(query, column(slot), from, rows, analyzer, out));
     }
   }
 
@@ -334,7 +355,7 @@ public final class ChunkCursor {
 
   /// Returns [ColumnSource#shredded] for the current chunk.
   public @Nullable ShreddedJson shredded(int slot, List<String> path, int wantedRows) {
-    return usesDefault[slot]
+    return usesDefault(slot)
         ? null
         : source.shredded(fields.get(slot).id(), path, from, wantedRows);
   }
@@ -344,7 +365,7 @@ public final class ChunkCursor {
     VariableWidthReader reader = readers[slot];
     if (reader == null) {
       String method = type(slot) == DataType.JSON ? "JSON documents" : SCAN;
-      reader = new VariableWidthReader(columns[slot], size -> touch(method, size));
+      reader = new VariableWidthReader(column(slot), size -> touch(method, size));
       readers[slot] = reader;
     }
     reader.position(start(slot), rows);

@@ -20,6 +20,10 @@ public final class Condition {
     this.expr = expr;
   }
 
+  public Expr expr() {
+    return expr;
+  }
+
   /// Adds to the [current][FilterProfile#current] profile, if there is one.
   ///
   /// @param method how the rows were evaluated, as the guide to searches lists it

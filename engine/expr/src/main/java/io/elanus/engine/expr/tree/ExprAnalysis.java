@@ -6,9 +6,11 @@ import io.elanus.base.schema.DataType;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Static analysis of expression trees, used for column selection, primary key lookups and
@@ -49,6 +51,74 @@ public final class ExprAnalysis {
         }
       }
     }
+  }
+
+  /// Returns the fields and JSON paths whose indexes could narrow down a filter in which negations
+  /// apply only to predicates. Those of its first conditions come first.
+  public static Stream<FieldRef> indexableFields(Expr expr) {
+    return switch (expr) {
+      case Expr.And(List<Expr> operands) ->
+          operands.stream().flatMap(ExprAnalysis::indexableFields);
+      case Expr.Or(List<Expr> operands) -> {
+        List<List<FieldRef>> each =
+            operands.stream().map(e -> indexableFields(e).toList()).toList();
+        yield each.stream().anyMatch(List::isEmpty)
+            ? Stream.empty()
+            : each.stream().flatMap(List::stream);
+      }
+      case Expr.RandomSample(Expr predicate, double _) when predicate != null ->
+          indexableFields(predicate);
+      case Expr.ArrayPredicate(Expr.Contains e) -> Stream.of(e.field());
+      case Expr.FieldPredicate e when isKeyRange(e) -> Stream.of(e.field());
+      default -> Stream.empty();
+    };
+  }
+
+  private static boolean isKeyRange(Expr.FieldPredicate predicate) {
+    return (predicate.field().isJson() || predicate.field().type().isOrderable())
+        && switch (predicate) {
+          case Expr.Compare e -> e.op() != CompareOp.NE && !(e.value() instanceof Value.ListOf);
+          case Expr.Like e -> e.pattern().prefix().length > 0;
+          case Expr.Range _, Expr.In _, Expr.Contains _ -> true;
+          default -> false;
+        };
+  }
+
+  /// Returns whether the filter has a condition that a term index serves.
+  public static boolean matchesTerms(Expr expr) {
+    return switch (expr) {
+      case Expr.And(List<Expr> operands) -> operands.stream().anyMatch(ExprAnalysis::matchesTerms);
+      case Expr.Or(List<Expr> operands) -> operands.stream().anyMatch(ExprAnalysis::matchesTerms);
+      case Expr.Not(Expr operand) -> matchesTerms(operand);
+      case Expr.TextMatch _, Expr.FuzzyMatch _, Expr.PhraseMatch _ -> true;
+      default -> false;
+    };
+  }
+
+  /// Returns one primary key that no match is below, or null if the filter has no such conjunct.
+  public static @Nullable PrimaryKeys lowestKey(Expr expr) {
+    return switch (expr) {
+      case Expr.And(List<Expr> operands) ->
+          operands.stream()
+              .map(ExprAnalysis::lowestKey)
+              .filter(Objects::nonNull)
+              .findFirst()
+              .orElse(null);
+      case Expr.Compare e when e.op() == CompareOp.GT || e.op() == CompareOp.GE ->
+          asKey(e.field(), e.value());
+      case Expr.Range e -> asKey(e.field(), e.lower());
+      default -> null;
+    };
+  }
+
+  private static @Nullable PrimaryKeys asKey(FieldRef field, Value value) {
+    return switch (value) {
+      case Value.Int(long key) when field.field().isPrimaryKey() ->
+          PrimaryKeys.of(new long[] {key});
+      case Value.Text(String key) when field.field().isPrimaryKey() ->
+          PrimaryKeys.of(new String[] {key});
+      default -> null;
+    };
   }
 
   /// Returns the `element_filter` that is the whole filter or its last conjunct, or null.

@@ -60,11 +60,10 @@ final class GroupKeyTest {
   }
 
   @Test
-  void comparesUntypedJsonAsText() {
+  void comparesUntypedJsonAsCanonicalText() {
     Object none = GroupKey.NONE;
     assertThat(groups(null))
-        .containsExactly(
-            "1", "\"1\\u00e4\"", "true", none, "300.5", "300", "[1, {\"c\": 2}]", none, none);
+        .containsExactly("1", "\"1ä\"", "true", none, "300.5", "300", "[1,{\"c\":2}]", none, none);
   }
 
   @Test

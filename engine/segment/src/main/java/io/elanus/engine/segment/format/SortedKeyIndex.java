@@ -4,17 +4,14 @@ import static io.elanus.base.bytes.LittleEndian.INT;
 import static io.elanus.base.bytes.LittleEndian.LONG;
 
 import io.elanus.base.bytes.ByteRanges;
-import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.Workspace;
-import io.elanus.base.work.WorkScope;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SegmentAllocator;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
-import java.util.function.IntConsumer;
 import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
 
@@ -72,76 +69,6 @@ public abstract sealed class SortedKeyIndex {
 
   /// Returns whether two positions hold the same key.
   public abstract boolean isSameKey(int a, int b);
-
-  /// Compares the key at `position` with one of another index that has the same key type.
-  abstract int compareKeys(int position, SortedKeyIndex other, int otherPosition);
-
-  /// Returns a number that never decreases with the key, and differs for most keys.
-  abstract long prefixAt(int position);
-
-  /// Reads prefixes at descending positions in batches, so that their cache misses overlap.
-  private final class Prefixes {
-    private final long[] batch = new long[256];
-    private int first = size;
-
-    long at(int position) {
-      if (position < first) {
-        WorkScope.checkCancelled();
-        first = Math.max(0, position + 1 - batch.length);
-        for (int i = first; i <= position; i++) {
-          batch[i - first] = prefixAt(i);
-        }
-      }
-      return batch[position - first];
-    }
-  }
-
-  /// Receives a row of each of two indexes.
-  public interface RowPairConsumer {
-    void accept(int row, int otherRow);
-  }
-
-  /// Passes all rows of each key except the last to `action`. Can be cancelled.
-  public void forEachOlderRow(IntConsumer action) {
-    Cancellation cancellation = WorkScope.cancellation();
-    for (int position = 1; position < size; position++) {
-      cancellation.check();
-      if (isSameKey(position - 1, position)) {
-        action.accept(rowAt(position - 1));
-      }
-    }
-  }
-
-  /// Returns whether the key ranges of two indexes overlap.
-  public boolean overlaps(SortedKeyIndex other) {
-    return Math.min(size, other.size) > 0
-        && compareKeys(size - 1, other, 0) >= 0
-        && compareKeys(0, other, other.size - 1) <= 0;
-  }
-
-  /// Passes the last rows of each key that both indexes have to `action`, and possibly pairs of its
-  /// earlier rows. Can be cancelled.
-  public void forEachCommonKey(SortedKeyIndex other, RowPairConsumer action) {
-    if (!overlaps(other)) {
-      return;
-    }
-    // Descending, the merge meets the last row of a key first.
-    int a = size - 1;
-    int b = other.size - 1;
-    Prefixes own = new Prefixes();
-    Prefixes others = other.new Prefixes();
-    while (a >= 0 && b >= 0) {
-      int order = Long.compare(own.at(a), others.at(b));
-      if (order == 0) {
-        order = compareKeys(a, other, b);
-      }
-      if (order == 0) {
-        action.accept(rowAt(a), other.rowAt(b));
-      }
-      a -= order >= 0 ? 1 : 0;
-      b -= order <= 0 ? 1 : 0;
-    }
-  }
 
   /// Returns an index with another order among the rows of equal keys.
   abstract SortedKeyIndex withRows(MemorySegment reordered);
@@ -256,16 +183,6 @@ public abstract sealed class SortedKeyIndex {
     public boolean isSameKey(int a, int b) {
       return sorted.get(LONG, 8L * a) == sorted.get(LONG, 8L * b);
     }
-
-    @Override
-    long prefixAt(int position) {
-      return sorted.get(LONG, 8L * position);
-    }
-
-    @Override
-    int compareKeys(int position, SortedKeyIndex other, int otherPosition) {
-      return Long.compare(prefixAt(position), other.prefixAt(otherPosition));
-    }
   }
 
   private static final class Strings extends SortedKeyIndex {
@@ -322,28 +239,6 @@ public abstract sealed class SortedKeyIndex {
     public long hashAt(int i) {
       MemorySegment key = column.data().asSlice(column.offsetAt(i), column.lengthBytesAt(i));
       return HashedKeys.hash(key.toArray(ValueLayout.JAVA_BYTE));
-    }
-
-    @Override
-    int compareKeys(int position, SortedKeyIndex other, int otherPosition) {
-      Column keys = ((Strings) other).column;
-      int row = rowAt(position);
-      int otherRow = other.rowAt(otherPosition);
-      return ByteRanges.compare(
-          column.data(),
-          column.offsetAt(row),
-          column.lengthBytesAt(row),
-          keys.data(),
-          keys.offsetAt(otherRow),
-          keys.lengthBytesAt(otherRow));
-    }
-
-    @Override
-    long prefixAt(int position) {
-      int row = rowAt(position);
-      return column.lengthBytesAt(row) < Long.BYTES
-          ? ZoneMap.prefixKey(column.bytesAt(row))
-          : Long.reverseBytes(column.data().get(LONG, column.offsetAt(row))) ^ Long.MIN_VALUE;
     }
 
     private static MemorySegment bytesOf(PrimaryKeys keys, int index) {

@@ -1,18 +1,22 @@
 package io.elanus.engine.segment.growing;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.column.Columns;
 import io.elanus.base.id.FieldId;
-import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.eval.CompiledFilter;
-import io.elanus.engine.expr.eval.ScalarIndexBuilder;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.plan.IndexPlan;
 import io.elanus.engine.expr.source.ColumnSource;
+import io.elanus.engine.expr.tree.FieldRef;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.segment.FilterResults;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
+import io.elanus.engine.segment.memory.FilterIndexes;
+import io.elanus.engine.segment.memory.FilterIndexes.Kind;
 import io.elanus.engine.segment.memory.OnDemandIndexes;
 import io.elanus.engine.segment.memory.SegmentArena;
 import java.util.ArrayList;
@@ -21,28 +25,24 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Evaluates filters on the chunks of a growing segment, with scalar indexes on the fields that
-/// have an [IndexDefinition]. A repeated filter is evaluated only on the rows that were appended
-/// since.
+/// Evaluates filters on the chunks of a growing segment, with the [FilterIndexes] that they have
+/// earned. A repeated filter is evaluated only on the rows that were appended since.
 ///
 /// Thread-safe.
 final class GrowingFilterEvaluator {
+  /// A read starts no more builds once it has indexed this much, which bounds its latency.
+  private static final long BUILD_BYTES_PER_READ = 4 << 20;
+
+  /// Indexing a short value takes about as long as indexing this many bytes.
+  private static final long MIN_BYTES_PER_ROW = 64;
+
   private final Segment segment;
   private final GrowingChunks chunks;
-  private final OnDemandIndexes indexes;
+  private final FilterIndexes indexes;
   private final FilterResults results;
 
-  /// The kind of a scalar index.
-  record Scalars(FieldSchema field, IndexDefinition definition)
-      implements OnDemandIndexes.Kind<ScalarIndex> {
-    @Override
-    public ScalarIndex build(Column column, boolean isComplete, Workspace workspace) {
-      return ScalarIndexBuilder.build(field, column, definition.params(), workspace);
-    }
-  }
-
   GrowingFilterEvaluator(
-      Segment segment, GrowingChunks chunks, OnDemandIndexes indexes, SegmentArena arena) {
+      Segment segment, GrowingChunks chunks, FilterIndexes indexes, SegmentArena arena) {
     this.segment = segment;
     this.chunks = chunks;
     this.indexes = indexes;
@@ -70,22 +70,23 @@ final class GrowingFilterEvaluator {
     if (bound < OnDemandIndexes.MIN_SEGMENT_ROWS) {
       return false;
     }
-    GrowingChunk first = chunks.chunkOf(0);
-    ColumnSource indexed =
-        indexedPrefix(
-            first,
-            first.source(first.capacity),
-            kindsOf(filter, definitions),
-            indexes.read(/* costPerRow= */ 0));
+    ColumnSource indexed = indexedPrefix(chunks.chunkOf(0), kindsOf(filter, definitions));
     return indexed.rows() > 0 && filter.predicate().plan(indexed) != null;
   }
 
-  private static List<Scalars> kindsOf(SegmentFilter filter, List<IndexDefinition> definitions) {
-    List<Scalars> kinds = new ArrayList<>();
+  /// Returns the user's indexes on the filter's fields, and automatic ones where those do not
+  /// serve.
+  private static List<Kind> kindsOf(SegmentFilter filter, List<IndexDefinition> definitions) {
+    List<Kind> kinds = new ArrayList<>(filter.automaticIndexes());
     for (FieldSchema field : filter.fields()) {
       for (IndexDefinition definition : definitions) {
         if (definition.field().equals(field.id()) && !field.type().isVector()) {
-          kinds.add(new Scalars(field, definition));
+          FieldRef whole = new FieldRef(field);
+          kinds.add(new Kind(whole, definition.params()));
+          if (!whole.isJson()
+              && !IndexParamKeys.indexType(definition.params()).equalsIgnoreCase("NGRAM")) {
+            kinds.removeIf(kind -> kind.params() == null && kind.field().id().equals(field.id()));
+          }
         }
       }
     }
@@ -93,8 +94,8 @@ final class GrowingFilterEvaluator {
   }
 
   private void addMatches(
-      SegmentFilter filter, int from, int bound, List<Scalars> kinds, long[] words) {
-    OnDemandIndexes.Read read = indexes.read(filter.predicate().cost());
+      SegmentFilter filter, int from, int bound, List<Kind> kinds, long[] words) {
+    long builtBytes = 0;
     for (GrowingChunk chunk : chunks.all()) {
       int count = Math.min(chunk.capacity, bound - chunk.firstRow);
       int scanFrom = Math.max(0, from - chunk.firstRow);
@@ -102,44 +103,59 @@ final class GrowingFilterEvaluator {
         continue;
       }
       ColumnSource rows = chunk.source(count);
-      if (scanFrom == 0 && !kinds.isEmpty()) {
-        ColumnSource indexed = indexedPrefix(chunk, rows, kinds, read);
-        IndexPlan plan = indexed.rows() == 0 ? null : filter.predicate().plan(indexed);
-        if (plan != null) {
-          long[] found = prefixOf(plan.rows(), count);
-          if (!plan.isExact()) {
-            filter.retainMatching(segment, rows, chunk.firstRow, found);
-          }
-          addAll(found, chunk, words);
-          scanFrom = indexed.rows();
-        }
+      ColumnSource indexed = indexedPrefix(chunk, scanFrom == 0 ? kinds : List.of());
+      IndexPlan plan = indexed.rows() == 0 ? null : filter.predicate().plan(indexed);
+      int testedRows = 0;
+      int matches = 0;
+      if (plan != null) {
+        long[] found = prefixOf(plan.rows(), count);
+        testedRows += filter.retainMatching(plan, segment, rows, chunk.firstRow, found);
+        matches += addAll(found, chunk, words);
+        scanFrom = indexed.rows();
       }
       if (scanFrom < count) {
         long[] rest = RowSet.all(count).words();
         GrowingSegment.clearBefore(rest, scanFrom);
         filter.predicate().retainMatching(rows, rest);
-        addAll(rest, chunk, words);
+        testedRows += count - scanFrom;
+        matches += addAll(rest, chunk, words);
+      }
+      boolean isSelective = SegmentFilter.isSelective(matches, testedRows);
+      for (Kind kind : kinds) {
+        if (testedRows > 0
+            && builtBytes < BUILD_BYTES_PER_READ
+            && (isSelective || kind.params() != null)) {
+          builtBytes += recordScan(kind, chunk, rows, filter.scanCost(testedRows));
+        }
       }
     }
   }
 
+  /// Builds the index of a chunk if it is due, and returns the bytes that it has indexed.
+  private long recordScan(Kind kind, GrowingChunk chunk, ColumnSource rows, long cost) {
+    Column column = rows.column(kind.field().id());
+    if (column == null
+        || !indexes.recordScan(
+            kind, chunk.firstRow, column, column.rows() == chunk.capacity, cost)) {
+      return 0;
+    }
+    WorkScope.checkCancelled();
+    indexes.build(kind, chunk.firstRow, column, /* checkIntact= */ () -> {});
+    return Math.max(Columns.dataBytes(column, 0, column.rows()), MIN_BYTES_PER_ROW * column.rows());
+  }
+
   /// Returns the longest prefix of a chunk that has an index, with all indexes of just that prefix.
-  private static ColumnSource indexedPrefix(
-      GrowingChunk chunk, ColumnSource rows, List<Scalars> kinds, OnDemandIndexes.Read read) {
+  private ColumnSource indexedPrefix(GrowingChunk chunk, List<Kind> kinds) {
     Map<FieldId, List<ScalarIndex>> found = new TreeMap<>();
     int longest = 0;
-    for (Scalars kind : kinds) {
-      Column column = rows.column(kind.field.id());
-      OnDemandIndexes.Prefix<ScalarIndex> prefix =
-          column == null
-              ? null
-              : read.get(kind, chunk.firstRow, column, column.rows() == chunk.capacity);
-      if (prefix != null && prefix.rows() >= longest) {
-        if (prefix.rows() > longest) {
+    for (Kind kind : kinds) {
+      ScalarIndex index = indexes.find(kind, chunk.firstRow);
+      if (index != null && index.values().rows() >= longest) {
+        if (index.values().rows() > longest) {
           found.clear();
-          longest = prefix.rows();
+          longest = index.values().rows();
         }
-        found.computeIfAbsent(kind.field.id(), _ -> new ArrayList<>()).add(prefix.index());
+        found.computeIfAbsent(kind.field().id(), _ -> new ArrayList<>()).add(index);
       }
     }
     return chunk.source(longest, found);
@@ -154,9 +170,13 @@ final class GrowingFilterEvaluator {
     return prefix;
   }
 
-  private static void addAll(long[] bits, GrowingChunk chunk, long[] words) {
+  /// Copies the bits of a chunk to those of the segment, and returns how many are set.
+  private static int addAll(long[] bits, GrowingChunk chunk, long[] words) {
+    int count = 0;
     for (int w = 0; w < bits.length; w++) {
       words[(chunk.firstRow >> 6) + w] |= bits[w];
+      count += Long.bitCount(bits[w]);
     }
+    return count;
   }
 }

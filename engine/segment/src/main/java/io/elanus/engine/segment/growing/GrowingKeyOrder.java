@@ -3,6 +3,8 @@ package io.elanus.engine.segment.growing;
 import io.elanus.base.bytes.ByteRanges;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.DataType;
@@ -23,9 +25,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe: each read uses its own instance.
 final class GrowingKeyOrder {
-  private final Segment segment;
+
   private final int bound;
   private final @Nullable RowSet selected;
+
+  /// A column with the lowest key to return, or null to start with the first.
+  private final @Nullable Column lowest;
+
+  private final List<Tail> tails = new ArrayList<>();
   private final PriorityQueue<Cursor> cursors =
       new PriorityQueue<>((a, b) -> compare(a.keys, a.index, b.keys, b.index));
 
@@ -63,6 +70,14 @@ final class GrowingKeyOrder {
       this.keys = keys;
       this.firstRow = firstRow;
       this.order = order;
+      for (int high = lowest == null ? 0 : order.length(); position < high; ) {
+        int middle = (position + high) >>> 1;
+        if (isBelowLowest(keys, order.get(middle))) {
+          position = middle + 1;
+        } else {
+          high = middle;
+        }
+      }
     }
 
     boolean advance() {
@@ -77,8 +92,8 @@ final class GrowingKeyOrder {
     }
   }
 
-  private GrowingKeyOrder(Segment segment, Selection selection) {
-    this.segment = segment;
+  private GrowingKeyOrder(Selection selection, @Nullable PrimaryKeys from) {
+    this.lowest = from == null ? null : columnOf(from);
     this.bound = selection.bound();
     this.selected = selection.asSet();
   }
@@ -91,12 +106,27 @@ final class GrowingKeyOrder {
       Selection selection,
       long limit) {
     int matching = selection.cardinality();
-    return new GrowingKeyOrder(segment, selection)
-        .first(keys, read, (int) (limit < 0 ? matching : Math.min(limit, matching)));
+    int wanted = (int) (limit < 0 ? matching : Math.min(limit, matching));
+    GrowingKeyOrder order = new GrowingKeyOrder(selection, /* from= */ null);
+    order.open(keys, read);
+    int[] merged = order.merge(wanted, /* keepsOlder= */ false);
+    int[] all = order.withCompetitiveRows(merged, wanted);
+    return all.length == merged.length ? merged : PrimaryKeyRows.firstByKey(segment, all, wanted);
   }
 
-  private int[] first(List<GrowingChunks.Part> parts, OnDemandIndexes.Read read, int limit) {
-    List<Tail> tails = new ArrayList<>();
+  /// See [Segment#nextByKey].
+  static int[] next(
+      List<GrowingChunks.Part> keys,
+      OnDemandIndexes.Read read,
+      Selection selection,
+      @Nullable PrimaryKeys from,
+      int count) {
+    GrowingKeyOrder order = new GrowingKeyOrder(selection, from);
+    order.open(keys, read);
+    return order.withCompetitiveRows(order.merge(count, /* keepsOlder= */ true), count);
+  }
+
+  private void open(List<GrowingChunks.Part> parts, OnDemandIndexes.Read read) {
     for (GrowingChunks.Part part : parts) {
       Column keys = part.view();
       OnDemandIndexes.Prefix<IntArray> sorted =
@@ -109,28 +139,36 @@ final class GrowingKeyOrder {
       }
       tails.add(new Tail(keys, part.firstRow(), sorted == null ? 0 : sorted.rows()));
     }
-    int[] merged = merge(limit);
-    int[] unsorted = competitiveRows(tails, merged.length == limit ? lastKeys : null);
-    if (unsorted.length == 0) {
-      return merged;
-    }
-    int[] candidates = Arrays.copyOf(merged, merged.length + unsorted.length);
-    System.arraycopy(unsorted, 0, candidates, merged.length, unsorted.length);
-    return PrimaryKeyRows.firstByKey(segment, candidates, limit);
   }
 
-  private int[] merge(int limit) {
+  /// Adds the unsorted rows that may belong among the first `limit`.
+  private int[] withCompetitiveRows(int[] merged, int limit) {
+    int[] unsorted = competitiveRows(merged.length >= limit ? lastKeys : null);
+    int[] candidates = Arrays.copyOf(merged, merged.length + unsorted.length);
+    System.arraycopy(unsorted, 0, candidates, merged.length, unsorted.length);
+    return candidates;
+  }
+
+  /// Merges `limit` rows. With `keepsOlder` it also returns the other rows of the last key, and
+  /// otherwise only the newest row of each key.
+  private int[] merge(int limit, boolean keepsOlder) {
     Cancellation cancellation = WorkScope.cancellation();
     int[] rows = new int[limit];
     int n = 0;
     for (Cursor cursor = cursors.poll(); cursor != null; cursor = cursors.poll()) {
       cancellation.check();
       int row = cursor.firstRow + cursor.index;
-      if (lastKeys != null && compare(lastKeys, lastIndex, cursor.keys, cursor.index) == 0) {
+      boolean isRepeated =
+          lastKeys != null && compare(lastKeys, lastIndex, cursor.keys, cursor.index) == 0;
+      if (isRepeated && !keepsOlder) {
         rows[n - 1] = Math.max(rows[n - 1], row); // Later rows are newer.
-      } else if (n == limit) {
+      } else if (!isRepeated && n >= limit) {
         break;
       } else {
+        if (n == rows.length) {
+          WorkScope.reserve((long) Integer.BYTES * n);
+          rows = Arrays.copyOf(rows, 2 * n);
+        }
         rows[n++] = row;
         lastKeys = cursor.keys;
         lastIndex = cursor.index;
@@ -145,19 +183,35 @@ final class GrowingKeyOrder {
   /// Returns the selected rows of `tails`, except those whose key is above the last merged one.
   ///
   /// @param last `lastKeys`, or null to return all
-  private int[] competitiveRows(List<Tail> tails, @Nullable Column last) {
+  private int[] competitiveRows(@Nullable Column last) {
     IntStream.Builder rows = IntStream.builder();
     for (Tail tail : tails) {
       // The builder, its array and the list of candidates each hold a row.
       WorkScope.reserve(3L * Integer.BYTES * Math.max(0, tail.keys.rows() - tail.from));
       for (int i = tail.from; i < tail.keys.rows(); i++) {
         if (isSelected(tail.firstRow + i)
+            && !isBelowLowest(tail.keys, i)
             && (last == null || compare(tail.keys, i, last, lastIndex) <= 0)) {
           rows.add(tail.firstRow + i);
         }
       }
     }
     return rows.build().toArray();
+  }
+
+  private static Column columnOf(PrimaryKeys key) {
+    boolean isString = key instanceof PrimaryKeys.Strings;
+    ColumnBuilder column =
+        new ColumnBuilder(isString ? DataType.VARCHAR : DataType.INT64, /* dim= */ 0, 1);
+    switch (key) {
+      case PrimaryKeys.Strings(String[] values) -> column.addString(values[0]);
+      case PrimaryKeys.Longs(long[] values) -> column.addInteger(values[0]);
+    }
+    return column.build();
+  }
+
+  private boolean isBelowLowest(Column keys, int index) {
+    return lowest != null && compare(keys, index, lowest, 0) < 0;
   }
 
   private boolean isSelected(int row) {

@@ -29,21 +29,22 @@ import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.Selection;
-import io.elanus.engine.segment.ShadowedRows;
 import io.elanus.engine.segment.format.HashedKeys;
 import io.elanus.engine.segment.memory.DeletedRows;
+import io.elanus.engine.segment.memory.FilterIndexes;
 import io.elanus.engine.segment.memory.FunctionBackfill;
 import io.elanus.engine.segment.memory.GrowingColumn;
 import io.elanus.engine.segment.memory.OnDemandIndexes;
 import io.elanus.engine.segment.memory.SegmentArena;
 import io.elanus.engine.segment.memory.SegmentRefCount;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// An appendable in-memory segment.
@@ -62,7 +63,6 @@ public final class GrowingSegment implements Segment {
   private static final int ENCODING_STEP_ROWS = 64;
 
   private final GroupOrdinals.Cache groups;
-  private final ShadowedRows.Cache shadowed;
   private final CollectionSchema schema;
 
   private final FieldSchema keyField;
@@ -79,6 +79,7 @@ public final class GrowingSegment implements Segment {
   private final GrowingChunks chunks;
   private final GrowingKeyIndex keys;
   private final OnDemandIndexes indexes;
+  private final FilterIndexes filterIndexes;
   private final GrowingFilterEvaluator filters;
   private final GrowingSearcher searcher;
   private final DeletedRows deletes;
@@ -118,9 +119,9 @@ public final class GrowingSegment implements Segment {
     this.deletes = new DeletedRows(arena);
     this.backfill = new FunctionBackfill(_ -> chunks.batches(rows), arena, Cancellation.NONE);
     this.indexes = new OnDemandIndexes(arena, content.store().epochs(), retired);
-    this.filters = new GrowingFilterEvaluator(this, chunks, indexes, arena);
+    this.filterIndexes = new FilterIndexes(arena, content.store().epochs(), retired);
+    this.filters = new GrowingFilterEvaluator(this, chunks, filterIndexes, arena);
     this.groups = new GroupOrdinals.Cache(arena);
-    this.shadowed = new ShadowedRows.Cache(arena);
     this.searcher = new GrowingSearcher(schema, chunks, backfill, codes, indexes);
     this.keyField = schema.primaryKey();
     this.stringKeys = keyField.type() != DataType.INT64;
@@ -145,13 +146,13 @@ public final class GrowingSegment implements Segment {
   }
 
   /// Sets the collection's indexes, of which reads build the scalar and MinHash ones in memory. Key
-  /// order and sparse vectors are indexed without a definition.
+  /// order, sparse vectors and selective filters are indexed without a definition.
   public void defineIndexes(List<IndexDefinition> current) {
     if (!current.equals(definitions)) {
+      List<IndexDefinition> dropped = new ArrayList<>(definitions);
+      dropped.removeAll(current);
       definitions = current;
-      indexes.remove(kind ->
-          kind instanceof GrowingFilterEvaluator.Scalars scalars
-              && !current.contains(scalars.definition()));
+      dropped.forEach(index -> filterIndexes.remove(index.field(), index.params()));
     }
   }
 
@@ -181,6 +182,7 @@ public final class GrowingSegment implements Segment {
     return codeBytes
         + chunks.sizeBytes()
         + indexes.sizeBytes()
+        + filterIndexes.sizeBytes()
         + keys.sizeBytes()
         + deletes.sizeBytes()
         + backfill.sizeBytes();
@@ -297,7 +299,7 @@ public final class GrowingSegment implements Segment {
     if (filter.lookup() != null) {
       return "keys";
     }
-    return filters.usesIndexes(filter, rows(), definitions) ? "indexes in memory" : "scan";
+    return hasIndexesFor(filter) ? "indexes in memory" : "scan";
   }
 
   static void clearBefore(long[] words, int first) {
@@ -416,8 +418,20 @@ public final class GrowingSegment implements Segment {
         || PrimaryKeyRows.isSortCheaper(selection.cardinality(), bound, stringKeys)) {
       return PrimaryKeyRows.firstByKey(this, selection.toRows(), limit);
     }
+
     return GrowingKeyOrder.first(
         this, chunks.parts(keyField.id(), bound), indexes.read(), selection, limit);
+  }
+
+  @Override
+  public int[] nextByKey(Selection selection, @Nullable PrimaryKeys from, int count) {
+    return GrowingKeyOrder.next(
+        chunks.parts(keyField.id(), selection.bound()), indexes.read(), selection, from, count);
+  }
+
+  @Override
+  public boolean hasIndexesFor(SegmentFilter filter) {
+    return filters.usesIndexes(filter, rows(), definitions);
   }
 
   @Override
@@ -462,18 +476,17 @@ public final class GrowingSegment implements Segment {
   }
 
   @Override
-  public int newestRow(PrimaryKeys wanted, int index, IntPredicate test) {
-    GrowingKeyIndex.Lookup lookup = keys.lookup(wanted, index);
-    int row = lookup.next();
-    while (row >= 0 && !test.test(row)) {
-      row = lookup.next();
+  public int[] rowsOf(HashedKeys wanted, Selection selection) {
+    IntStream.Builder found = IntStream.builder();
+    for (int i = 0; i < wanted.keys().size(); i++) {
+      GrowingKeyIndex.Lookup lookup = keys.lookup(wanted.keys(), i);
+      for (int row = lookup.next(); row >= 0; row = lookup.next()) {
+        if (selection.contains(row)) {
+          found.add(row);
+        }
+      }
     }
-    return row;
-  }
-
-  @Override
-  public ShadowedRows shadowedRows() {
-    return shadowed.get();
+    return found.build().toArray();
   }
 
   @Override

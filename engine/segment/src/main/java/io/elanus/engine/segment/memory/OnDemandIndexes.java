@@ -23,13 +23,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The in-memory indexes of a segment that has no index files. Reads build them, so rows that are
-/// only written cost neither time nor memory.
+/// The in-memory indexes for searches and for the key order of a segment that has no index files.
+/// Reads build them, so rows that are only written cost neither time nor memory. Unlike
+/// [FilterIndexes], they are not evicted.
 ///
 /// An index covers a prefix of one *chunk*, a column of consecutive rows, and the read scans the
-/// rest. It is built or rebuilt when those scans have cost about as much as a build. Reads whose
-/// scans are expensive do not wait for that if the chunk is new, full or has doubled. A chunk is
-/// also scanned while another thread builds its index, or if there is no room for one.
+/// rest. It is built if the chunk is new, full or has doubled, and rebuilt earlier when those scans
+/// have cost about as much as a build. A chunk is also scanned while another thread builds its
+/// index, or if there is no room for one.
 ///
 /// Thread-safe. An index stays valid while the reader holds a pin of the [ReadEpochs].
 public final class OnDemandIndexes {
@@ -48,7 +49,7 @@ public final class OnDemandIndexes {
   private static final int BUILD_COST = 256;
 
   /// The cost of scoring or sorting a row without an index, in the same unit.
-  private static final int EXPENSIVE_SCAN_COST = 32;
+  private static final int SCAN_COST = 32;
 
   /// A read starts no more builds once it has indexed this much, which bounds its latency.
   private static final long BUILD_BYTES_PER_READ = 4 << 20;
@@ -105,15 +106,14 @@ public final class OnDemandIndexes {
     volatile boolean hasFailed;
 
     /// Counts a read of `rows` rows, and returns whether it should build an index first.
-    boolean isDue(int rows, boolean isComplete, Read read) {
+    boolean isDue(int rows, boolean isComplete) {
       Built current = built;
       int indexed = current == null ? 0 : current.prefix.rows;
       if (rows - indexed <= (isComplete ? 0 : MAX_UNINDEXED_ROWS)) {
         return false;
       }
-      return scanCost.addAndGet((long) read.costPerRow * (rows - indexed))
-              >= (long) BUILD_COST * rows
-          || (read.isEager && !hasFailed && (isComplete || rows >= 2 * indexed));
+      return scanCost.addAndGet((long) SCAN_COST * (rows - indexed)) >= (long) BUILD_COST * rows
+          || (!hasFailed && (isComplete || rows >= 2 * indexed));
     }
   }
 
@@ -126,30 +126,18 @@ public final class OnDemandIndexes {
     this.cancellation = cancellation;
   }
 
-  /// Starts one read of the segment that builds missing indexes at once.
+  /// Starts one read of the segment.
   public Read read() {
-    return new Read(EXPENSIVE_SCAN_COST, /* isEager= */ true);
-  }
-
-  /// Starts one read of the segment whose scan may be far cheaper than a build.
-  ///
-  /// @param costPerRow the cost of the scan, measured in comparisons of numbers
-  public Read read(int costPerRow) {
-    return new Read(costPerRow, /* isEager= */ false);
+    return new Read();
   }
 
   /// Obtains indexes for one read, and limits what it builds.
   ///
   /// Not thread-safe.
   public final class Read {
-    private final int costPerRow;
-    private final boolean isEager;
     private long builtBytes;
 
-    private Read(int costPerRow, boolean isEager) {
-      this.costPerRow = costPerRow;
-      this.isEager = isEager;
-    }
+    private Read() {}
 
     /// Returns the index of a chunk after building it if that is due, or null if there is none.
     ///
@@ -161,7 +149,7 @@ public final class OnDemandIndexes {
         Kind<T> kind, int firstRow, Column column, boolean isComplete) {
       Key key = new Key(kind, firstRow);
       Slot slot = slots.computeIfAbsent(key, _ -> new Slot());
-      if (slot.isDue(column.rows(), isComplete, this)
+      if (slot.isDue(column.rows(), isComplete)
           && sizeOf(column) <= MAX_CHUNK_BYTES
           && builtBytes < BUILD_BYTES_PER_READ
           && slot.isBuilding.compareAndSet(false, true)) {

@@ -85,17 +85,10 @@ record KeyVersions(SortedKeyIndex index, IntToLongFunction rowTs, DeletedRows de
     }
   }
 
-  /// See [SealedSegment#newestRow].
-  int newest(PrimaryKeys keys, int i, IntPredicate test) {
+  /// Returns the rows of key `i`, deleted or not.
+  IntStream all(PrimaryKeys keys, int i) {
     int first = index.lowerBound(keys, i);
-    for (int position = endOfVersions(first, keys, i, _ -> true) - 1;
-        position >= first;
-        position--) {
-      if (test.test(index.rowAt(position))) {
-        return index.rowAt(position);
-      }
-    }
-    return -1;
+    return IntStream.range(first, endOfVersions(first, keys, i, _ -> true)).map(index::rowAt);
   }
 
   /// See [SealedSegment#lastRepeats].

@@ -3,35 +3,54 @@ package io.elanus.engine.segment.sealed;
 import io.elanus.base.column.Column;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.trace.FilterProfile;
+import io.elanus.engine.expr.eval.CompiledFilter;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.json.ShreddedJson;
 import io.elanus.engine.expr.plan.IndexPlan;
 import io.elanus.engine.expr.source.ColumnSource;
+import io.elanus.engine.expr.tree.FieldRef;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.segment.FilterResults;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.format.SegmentFormat;
+import io.elanus.engine.segment.format.SegmentMemory;
 import io.elanus.engine.segment.format.ZoneMap;
 import io.elanus.engine.segment.format.ZonePredicate;
+import io.elanus.engine.segment.memory.FilterIndexes;
+import io.elanus.engine.segment.memory.OnDemandIndexes;
 import io.elanus.engine.text.terms.TermIndex;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Evaluates filters on a sealed segment with its scalar indexes and zone maps. Results ignore
-/// deletes and timestamps, so they never change and the most recent ones are cached.
+/// Evaluates filters on a sealed segment with its scalar indexes and zone maps. Selective scans
+/// earn [FilterIndexes], which are built in the background. Results ignore deletes and timestamps,
+/// so they never change and the most recent ones are cached.
 ///
 /// Thread-safe.
 final class SealedFilterEvaluator {
   private final SealedColumns columns;
   private final SegmentIndexes indexes;
-  private final ColumnSource source = new Source();
+  private final ColumnSource source = new Source(List.of());
   private final FilterResults cache;
+  private final SegmentMemory memory;
+  private final FilterIndexes automatic;
 
-  SealedFilterEvaluator(SealedColumns columns, SegmentIndexes indexes) {
+  /// See [SealedSegment#enableAutomaticIndexes]; null until then.
+  private volatile @Nullable Predicate<Runnable> tryExecute;
+
+  /// One build at a time keeps the filters on one segment from filling the executor's queue.
+  private final AtomicBoolean isBuildPending = new AtomicBoolean();
+
+  SealedFilterEvaluator(SealedColumns columns, SegmentIndexes indexes, SegmentMemory memory) {
     this.columns = columns;
     this.indexes = indexes;
+    this.memory = memory;
     this.cache = new FilterResults(columns.allocator());
+    this.automatic = new FilterIndexes(columns.allocator(), memory.reads(), memory.cancellation());
   }
 
   /// Returns the columns and indexes in the form that compiled predicates read.
@@ -39,10 +58,26 @@ final class SealedFilterEvaluator {
     return source;
   }
 
+  void enableAutomaticIndexes(Predicate<Runnable> executor) {
+    tryExecute = executor;
+  }
+
+  long sizeBytes() {
+    return automatic.sizeBytes();
+  }
+
+  /// Returns whether a field of `filter` has an index, without opening it.
+  boolean hasIndexes(SegmentFilter filter) {
+    return filter.fields().stream().anyMatch(field -> indexes.hasScalarIndex(field.id()))
+        || filter.automaticIndexes().stream()
+            .anyMatch(kind -> automatic.find(kind, /* firstRow= */ 0) != null);
+  }
+
   /// Returns the plan that evaluates `filter` with scalar indexes, or null if it needs a scan.
   @Nullable IndexPlan plan(SegmentFilter filter) {
-    return indexes.hasScalarIndexes()
-        ? indexes.<@Nullable IndexPlan>withScalarIndexes(() -> filter.predicate().plan(source))
+    return hasIndexes(filter)
+        ? indexes.<@Nullable IndexPlan>withScalarIndexes(
+            () -> filter.predicate().plan(new Source(filter.automaticIndexes())))
         : null;
   }
 
@@ -54,10 +89,7 @@ final class SealedFilterEvaluator {
     if (cached != null) {
       return cached;
     }
-    long[] words =
-        indexes.hasScalarIndexes()
-            ? indexes.withScalarIndexes(() -> executeOrScan(filter, segment))
-            : scan(filter);
+    long[] words = indexes.withScalarIndexes(() -> executeOrScan(filter, segment));
     // Applies random_sample, if the filter has one.
     filter.predicate().sample(words);
     RowSet rows = RowSet.of(words, columns.rows());
@@ -65,29 +97,58 @@ final class SealedFilterEvaluator {
     return rows;
   }
 
-  void discardResults() {
+  void discardDerived() {
     cache.clear();
+    automatic.clear();
+    isBuildPending.set(false); // The damage may have prevented the task from starting.
   }
 
   private long[] executeOrScan(SegmentFilter filter, Segment segment) {
-    IndexPlan plan = filter.predicate().plan(source);
-    return plan == null ? scan(filter) : execute(plan, filter, segment);
-  }
-
-  /// Returns the matches as a bit set. An inexact plan yields a superset, which is checked against
-  /// the filter.
-  private long[] execute(IndexPlan plan, SegmentFilter filter, Segment segment) {
-    long[] words = plan.rows();
-    if (!plan.isExact()) {
-      filter.retainMatching(segment, source, /* firstRow= */ 0, words);
+    IndexPlan plan = plan(filter);
+    long[] words = plan == null ? new long[CompiledFilter.words(columns.rows())] : plan.rows();
+    int testedRows =
+        plan == null
+            ? scan(filter, words)
+            : filter.retainMatching(plan, segment, source, /* firstRow= */ 0, words);
+    Predicate<Runnable> executor = tryExecute;
+    if (executor != null
+        && testedRows > 0
+        && columns.rows() >= OnDemandIndexes.MIN_SEGMENT_ROWS
+        && SegmentFilter.isSelective(RowSet.of(words, columns.rows()).cardinality(), testedRows)) {
+      filter
+          .automaticIndexes()
+          .forEach(kind -> recordScan(kind, filter.scanCost(testedRows), executor));
     }
     return words;
   }
 
-  /// Evaluates the predicate on each run of zones that may contain a match.
-  private long[] scan(SegmentFilter filter) {
+  private void recordScan(FilterIndexes.Kind kind, long cost, Predicate<Runnable> executor) {
+    FieldRef field = kind.field();
+    Column column = columns.column(field.id());
+    if (column != null
+        && !isBuildPending.get()
+        && indexes.scalarIndexes(field.id()).stream()
+            .noneMatch(index -> index.hasValuesAt(field.path()))
+        && automatic.recordScan(kind, /* firstRow= */ 0, column, /* isComplete= */ true, cost)
+        && isBuildPending.compareAndSet(false, true)
+        && !executor.test(() -> build(kind, column))) {
+      isBuildPending.set(false);
+    }
+  }
+
+  private void build(FilterIndexes.Kind kind, Column column) {
+    try {
+      automatic.build(kind, /* firstRow= */ 0, column, memory.watchCache());
+    } finally {
+      isBuildPending.set(false);
+    }
+  }
+
+  /// Evaluates the predicate on each run of zones that may contain a match, and returns the number
+  /// of their rows.
+  private int scan(SegmentFilter filter, long[] words) {
     int rows = columns.rows();
-    long[] words = new long[(rows + 63) >> 6];
+    int testedRows = 0;
     int zoneCount = columns.zoneCount();
     reportSkippedZones(filter);
     int zone = 0;
@@ -102,8 +163,9 @@ final class SealedFilterEvaluator {
       }
       int to = Math.min(rows, zone * SegmentFormat.ZONE_ROWS);
       filter.predicate().evaluate(source, first * SegmentFormat.ZONE_ROWS, to, words);
+      testedRows += to - first * SegmentFormat.ZONE_ROWS;
     }
-    return words;
+    return testedRows;
   }
 
   /// Returns false if the zone maps prove that no row matches.
@@ -148,6 +210,13 @@ final class SealedFilterEvaluator {
   }
 
   private final class Source implements ColumnSource {
+    /// The automatic indexes to offer, if they have been built.
+    private final List<FilterIndexes.Kind> kinds;
+
+    Source(List<FilterIndexes.Kind> kinds) {
+      this.kinds = kinds;
+    }
+
     @Override
     public int rows() {
       return columns.rows();
@@ -160,7 +229,15 @@ final class SealedFilterEvaluator {
 
     @Override
     public List<ScalarIndex> indexes(FieldId id) {
-      return indexes.scalarIndexes(id);
+      List<ScalarIndex> all = new ArrayList<>(indexes.scalarIndexes(id));
+      for (FilterIndexes.Kind kind : kinds) {
+        ScalarIndex index =
+            kind.field().id().equals(id) ? automatic.find(kind, /* firstRow= */ 0) : null;
+        if (index != null) {
+          all.add(index);
+        }
+      }
+      return all;
     }
 
     @Override

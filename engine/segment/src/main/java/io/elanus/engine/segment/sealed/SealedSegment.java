@@ -38,7 +38,6 @@ import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.Segment.FieldReader;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.Selection;
-import io.elanus.engine.segment.ShadowedRows;
 import io.elanus.engine.segment.format.HashedKeys;
 import io.elanus.engine.segment.format.MappedFile;
 import io.elanus.engine.segment.format.SegmentManifest;
@@ -58,8 +57,8 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
-import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -82,7 +81,6 @@ public final class SealedSegment implements Segment {
   private final KeyBloomFilter keyFilter;
   private final SegmentRefCount refCount;
   private final GroupOrdinals.Cache groups;
-  private final ShadowedRows.Cache shadowed;
   private volatile @Nullable InterimIndexes interimIndexes;
   private final AtomicBoolean isSuspect = new AtomicBoolean();
 
@@ -104,10 +102,9 @@ public final class SealedSegment implements Segment {
     this.indexReads = memory.reads();
     this.columns = new SealedColumns(path, manifest, memory);
     this.mappedFiles = columns.allFiles().toList();
-    this.filters = new SealedFilterEvaluator(columns, indexes);
+    this.filters = new SealedFilterEvaluator(columns, indexes, memory);
     this.onDemand = new OnDemandIndexes(columns.allocator(), indexReads, memory.cancellation());
     this.groups = new GroupOrdinals.Cache(columns.allocator());
-    this.shadowed = new ShadowedRows.Cache(columns.allocator());
     this.deletes = new DeletedRows(columns.allocator());
     this.keyFilter = new KeyBloomFilter(columns.allocator(), memory);
     this.refCount = new SegmentRefCount(columns::close);
@@ -270,7 +267,11 @@ public final class SealedSegment implements Segment {
 
   @Override
   public long memoryBytes() {
-    return columns.sizeBytes() + indexes.sizeBytes() + onDemand.sizeBytes() + deletes.sizeBytes();
+    return columns.sizeBytes()
+        + indexes.sizeBytes()
+        + onDemand.sizeBytes()
+        + filters.sizeBytes()
+        + deletes.sizeBytes();
   }
 
   @Override
@@ -349,9 +350,9 @@ public final class SealedSegment implements Segment {
     if (retain()) {
       try {
         columns.discardDerived();
-        filters.discardResults();
+        filters.discardDerived();
         groups.clear();
-        shadowed.clear();
+
         onDemand.remove(_ -> true);
         indexes.discardBruteForce();
         interimIndexes = null;
@@ -368,6 +369,13 @@ public final class SealedSegment implements Segment {
   /// @param executor runs a task while it retains this segment, or not at all
   public void enableInterimIndexes(Set<FieldId> indexedFields, Executor executor) {
     interimIndexes = new InterimIndexes(indexedFields, columns.allocator(), executor);
+  }
+
+  /// Lets selective filters build scalar indexes in memory. Reads must then pin [#indexReads].
+  ///
+  /// @param tryExecute queues a task that runs like a read of this segment, or returns false
+  public void enableAutomaticIndexes(Predicate<Runnable> tryExecute) {
+    filters.enableAutomaticIndexes(tryExecute);
   }
 
   /// Lets filters read a term file or a shredded file instead of analyzing or parsing its column.
@@ -693,26 +701,18 @@ public final class SealedSegment implements Segment {
     if (PrimaryKeyRows.isSortCheaper(matching, rows(), stringKeys)) {
       return PrimaryKeyRows.firstByKey(this, selection.toRows(), limit);
     }
-    SortedKeyIndex index = columns.keyIndex();
-    int[] first = new int[(int) (limit < 0 ? matching : Math.min(limit, matching))];
-    int n = 0;
-    int previous = -1;
-    RowSet selected = selection.asSet();
-    for (int position = 0; position < index.size; position++) {
-      int row = index.rowAt(position);
-      if (selected != null && !selected.contains(row)) {
-        continue;
-      }
-      if (n > 0 && index.isSameKey(previous, position)) {
-        first[n - 1] = PrimaryKeyRows.newer(this, first[n - 1], row);
-      } else if (n == first.length) {
-        break;
-      } else {
-        first[n++] = row;
-      }
-      previous = position;
-    }
-    return Arrays.copyOf(first, n);
+    int wanted = (int) (limit < 0 ? matching : Math.min(limit, matching));
+    return new SealedKeyOrder(columns.keyIndex(), selection.asSet()).first(this, wanted);
+  }
+
+  @Override
+  public int[] nextByKey(Selection selection, @Nullable PrimaryKeys from, int count) {
+    return new SealedKeyOrder(keyIndex(), selection.asSet()).next(from, count);
+  }
+
+  @Override
+  public boolean hasIndexesFor(SegmentFilter filter) {
+    return filters.hasIndexes(filter);
   }
 
   @Override
@@ -756,13 +756,13 @@ public final class SealedSegment implements Segment {
   }
 
   @Override
-  public int newestRow(PrimaryKeys keys, int index, IntPredicate test) {
-    return versions().newest(keys, index, test);
-  }
-
-  @Override
-  public ShadowedRows shadowedRows() {
-    return shadowed.get();
+  public int[] rowsOf(HashedKeys keys, Selection selection) {
+    KeyVersions versions = versions();
+    IntStream.Builder rows = IntStream.builder();
+    for (int i : keyFilter.candidates(versions.index(), keys)) {
+      versions.all(keys.keys(), i).filter(selection::contains).forEach(rows);
+    }
+    return rows.build().toArray();
   }
 
   @Override

@@ -139,8 +139,8 @@ final class SegmentIndexes {
     });
   }
 
-  boolean hasScalarIndexes() {
-    return !scalarIndexes.isEmpty();
+  boolean hasScalarIndex(FieldId field) {
+    return scalarIndexes.values().stream().anyMatch(entry -> entry.field.equals(field));
   }
 
   /// Opens and returns the field's scalar indexes, omitting unreadable ones. Must be called within

@@ -1,6 +1,7 @@
 package io.elanus.engine.segment.reduce;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
@@ -41,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /// Compares random sorts and groupings of growing and sealed segments with a list of boxed rows.
-/// Reads alternate with writes, so that the cached comparisons of keys are reused and extended.
+
 class ReductionProperties {
   private static final int READS_PER_ROUND = 50;
   private static final int PARTITIONS = 3;
@@ -261,7 +262,7 @@ class ReductionProperties {
       boolean sorts = flip();
       List<Reduction.Key> keys = new ArrayList<>();
       for (int i = rng.nextInt(4); i > 0; i--) {
-        keys.add(new Reduction.Key(randomField(), flip(), flip()));
+        keys.add(new Reduction.Key(randomField(), List.of(), flip(), flip()));
       }
       if (sorts) {
         keys.add(new Reduction.Key(key));
@@ -271,11 +272,12 @@ class ReductionProperties {
       while (measures.isEmpty() || rng.nextInt(4) > 0) {
         FieldSchema field = randomField();
         Operator operator = pick(List.of(Operator.values()));
-        // Sums of wider integers depend on their order.
+        // Real sums of wider integers depend on their order.
         boolean isNarrow = field.type().isInteger() && field.type() != DataType.INT64;
         if (switch (operator) {
           case COUNT, MIN, MAX -> true;
-          case INTEGER_SUM -> isNarrow;
+          case NUMBER_COUNT -> false;
+          case INTEGER_SUM -> field.type().isInteger();
           case REAL_SUM, ABSOLUTE_SUM -> isNarrow || field.type().isFloating();
         }) {
           measures.add(new Measure(operator, field));
@@ -290,7 +292,7 @@ class ReductionProperties {
       int skippedPartition = rng.nextInt(3 * PARTITIONS);
       SegmentFilter filter = SegmentFilter.compile(below == 100 ? "" : "dice < " + below, schema);
       List<SegmentMatches> matches = new ArrayList<>();
-      Map<Object, Row> newest = new HashMap<>();
+      List<Row> stored = new ArrayList<>();
       // A later row in this order wins a tie.
       for (Part part : parts.stream().sorted(Comparator.comparingInt(p -> -p.partition)).toList()) {
         if (part.partition != skippedPartition) {
@@ -303,43 +305,41 @@ class ReductionProperties {
           part.rows.stream()
               .filter(row -> row.ts <= readTs && readTs < row.deletedAt)
               .filter(row -> (Long) Objects.requireNonNull(row.values.get(dice)) < below)
-              .forEach(
-                  row -> newest.merge(row.values.get(key), row, (a, b) -> a.ts > b.ts ? a : b));
+              .forEach(stored::add);
         }
       }
       Reduction reduction = randomReduction();
-      List<SegmentMatches> resolved = NewestRows.of(matches);
-      if (resolved == null) {
-        // Later reads continue the comparison of keys, and are checked in turn.
-        assertThat(parts.stream().mapToInt(part -> part.rows.size()).sum()).isGreaterThan(3000);
-        return;
-      }
-      List<Column> actual = reduce(reduction, resolved);
-      List<Row> rows = List.copyOf(newest.values());
       if (reduction.sortsRows()) {
-        assertThat(boxed(actual)).as("%s", reduction).isEqualTo(sort(reduction, rows));
+        Map<Object, Row> newest = new HashMap<>();
+        stored.forEach(
+            row -> newest.merge(row.values.get(key), row, (a, b) -> a.ts > b.ts ? a : b));
+        assertThat(boxed(SegmentReduction.run(reduction, matches)))
+            .as("%s", reduction)
+            .isEqualTo(sort(reduction, List.copyOf(newest.values())));
         return;
       }
-      List<List<@Nullable Object>> groups = group(reduction, rows);
+      List<List<@Nullable Object>> groups = group(reduction, stored);
       if (groups.size() > reduction.limit()) {
-        assertThat(actual).isNull();
+        assertThatThrownBy(() -> reduce(reduction, matches))
+            .hasMessageContaining("more than 20 groups");
       } else {
-        assertThat(boxed(actual).stream().map(Object::toString).sorted().toList())
+        assertThat(
+                boxed(reduce(reduction, matches)).stream().map(Object::toString).sorted().toList())
             .as("%s", reduction)
             .isEqualTo(groups.stream().map(Object::toString).sorted().toList());
       }
     }
 
-    /// Deals the segments out to up to three reducers, and merges their results.
-    @Nullable List<Column> reduce(Reduction reduction, List<SegmentMatches> segments) {
-      List<Reducer> reducers =
-          IntStream.rangeClosed(0, rng.nextInt(3)).mapToObj(_ -> Reducer.of(reduction)).toList();
-      segments.forEach(segment -> segment.addTo(pick(reducers)));
-      return reducers.stream().anyMatch(Reducer::isOverLimit)
-          ? null
-          : Reducer.merge(
-              reduction,
-              reducers.stream().map(each -> Objects.requireNonNull(each.result())).toList());
+    /// Deals the segments out to up to three nodes, and merges their groups.
+    List<Column> reduce(Reduction reduction, List<SegmentMatches> segments) {
+      List<List<SegmentMatches>> nodes = new ArrayList<>();
+      IntStream.rangeClosed(0, rng.nextInt(3)).forEach(_ -> nodes.add(new ArrayList<>()));
+      segments.forEach(segment -> pick(nodes).add(segment));
+      return Reducer.merge(
+          reduction,
+          nodes.stream()
+              .map(each -> Objects.requireNonNull(SegmentReduction.run(reduction, each)))
+              .toList());
     }
   }
 
@@ -400,7 +400,7 @@ class ReductionProperties {
         rows.stream().map(row -> row.values.get(measure.field())).filter(Objects::nonNull).toList();
     var reals = values.stream().mapToDouble(value -> ((Number) value).doubleValue());
     return switch (measure.operator()) {
-      case COUNT -> (Object) (long) values.size();
+      case COUNT, NUMBER_COUNT -> (Object) (long) values.size();
       case INTEGER_SUM -> (Object) values.stream().mapToLong(value -> (Long) value).sum();
       case REAL_SUM -> (Object) reals.reduce(0, Double::sum);
       case ABSOLUTE_SUM -> (Object) reals.map(Math::abs).reduce(0, Double::sum);

@@ -3,14 +3,17 @@ package io.elanus.role.proxy.query;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.Columns;
 import io.elanus.base.column.PrimaryKeys;
-import io.elanus.base.error.DbException;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.reduce.Reducer;
 import io.elanus.base.reduce.Reduction;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.common.ingest.NamedColumn;
+import io.elanus.engine.expr.json.JsonSortKeys;
 import io.elanus.engine.expr.tree.Expr;
+import io.elanus.engine.expr.tree.FieldRef;
 import io.elanus.engine.expr.tree.FilterFormatter;
 import io.elanus.engine.expr.tree.KeyFilter;
 import io.elanus.role.proxy.cache.CachedCollection;
@@ -31,20 +34,20 @@ import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
+import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Executes queries that sort or aggregate. The shards reduce their rows, and the proxy merges the
-/// results. If that might differ from a [KeyOrderScan], it runs one instead. Other output fields
-/// are fetched only for the returned rows.
+/// results. If a shard declines, it runs a [KeyOrderScan] instead. Other output fields are fetched
+/// only for the returned rows.
 ///
 /// Thread-safe.
 final class AggregationExecutor {
@@ -97,14 +100,15 @@ final class AggregationExecutor {
 
   /// Asks all shards to reduce their matching rows.
   private CompletableFuture<QuerySnapshot> pushDown(
-      CallContext context, Source source, String filter, Reduction reduction) {
+      CallContext context, Source source, Reduction reduction) {
     return shardReader
         .readAll(
             context,
             source.collection,
             source.partitions,
             (_, shard) ->
-                new ReadRequest.Count(source.scope(shard), source.guarantee, filter, reduction))
+                new ReadRequest.Count(
+                    source.scope(shard), source.guarantee, source.filter.text(), reduction))
         .thenApply(responses -> new QuerySnapshot(shardReader, context, source, responses));
   }
 
@@ -116,21 +120,21 @@ final class AggregationExecutor {
   }
 
   /// Merges the results of the shards, which share no primary keys. Returns nothing if a shard has
-  /// declined or there are too many groups.
+  /// declined.
   private static CompletableFuture<Optional<List<Column>>> merge(
       QuerySnapshot snapshot, Reduction reduction) {
     List<List<Column>> partials =
         partials(snapshot).stream().map(ReadResponse.Reduced::columns).toList();
     return partials.size() < snapshot.responses().size()
         ? CompletableFuture.completedFuture(Optional.empty())
-        : merge(snapshot, reduction, partials);
+        : merge(snapshot, reduction, partials).thenApply(Optional::of);
   }
 
-  private static CompletableFuture<Optional<List<Column>>> merge(
+  private static CompletableFuture<List<Column>> merge(
       QuerySnapshot snapshot, Reduction reduction, List<List<Column>> partials) {
     return snapshot.step(
         partials.stream().mapToLong(Columns::sizeBytes).sum(),
-        () -> Optional.ofNullable(Reducer.merge(reduction, partials)));
+        () -> Reducer.merge(reduction, partials));
   }
 
   /// Returns `merged` if it is present, and otherwise scans.
@@ -138,11 +142,7 @@ final class AggregationExecutor {
       Optional<List<Column>> merged, QuerySnapshot snapshot, Reduction reduction) {
     return merged.isPresent()
         ? CompletableFuture.completedFuture(merged.get())
-        : KeyOrderScan.run(snapshot, reduction, snapshot.source().filter.text())
-            .thenApply(scanned ->
-                scanned.orElseThrow(() ->
-                    DbException.invalid(
-                        "group by has more than " + reduction.limit() + " groups")));
+        : KeyOrderScan.run(snapshot, reduction, snapshot.source().filter.text());
   }
 
   /// Returns the sorted page of rows with the fields `outputs`. The first round finds its keys; the
@@ -151,8 +151,9 @@ final class AggregationExecutor {
       CallContext context, Source source, AggregationPlan plan, List<FieldId> outputs) {
     List<Reduction.Key> keys = new ArrayList<>();
     for (OrderBy orderBy : plan.order()) {
-      FieldSchema field = Objects.requireNonNull(source.collection.schema().field(orderBy.name()));
-      keys.add(new Reduction.Key(field, orderBy.descending(), orderBy.nullsFirst()));
+      FieldRef by = orderBy.resolve(source.collection.schema());
+      keys.add(
+          new Reduction.Key(by.field(), by.path(), orderBy.descending(), orderBy.nullsFirst()));
     }
     keys.add(new Reduction.Key(source.collection.primaryKey()));
     Reduction reduction = new Reduction(keys, List.of(), Math.toIntExact(source.page.depth()));
@@ -165,9 +166,9 @@ final class AggregationExecutor {
       Reduction reduction,
       int candidates,
       List<FieldId> outputs) {
-    Reduction wider = new Reduction(reduction.keys(), List.of(), candidates);
+    Reduction wider = reduction.withLimit(candidates);
     long more = (long) candidates * CANDIDATES_FACTOR;
-    return pushDown(context, source, source.filter.text(), wider)
+    return pushDown(context, source, wider)
         .thenCompose(snapshot ->
             merge(snapshot, wider)
                 .thenCompose(merged ->
@@ -194,8 +195,9 @@ final class AggregationExecutor {
         merged.get().stream().map(column -> Columns.slice(column, from, keys.size())).toList();
     return KeyOrderScan.run(snapshot, reduction, snapshot.source().filterOf(keys))
         .thenCompose(newest ->
-            merge(snapshot, reduction, List.of(newest.orElseThrow(), last))
-                .thenApply(withLast -> withLast.filter(columns -> isSame(columns, newest.get()))));
+            merge(snapshot, reduction, List.of(newest, last))
+                .thenApply(
+                    withLast -> Optional.of(withLast).filter(columns -> isSame(columns, newest))));
   }
 
   private static boolean isSame(List<Column> a, List<Column> b) {
@@ -241,63 +243,21 @@ final class AggregationExecutor {
       TimestampOptions timeOptions) {
     Aggregation aggregation =
         new Aggregation(
-            plan.groupBy(),
+            List.copyOf(plan.groupBy().values()),
             plan.aggregates().stream().map(AggregationPlan.Aggregate::metric).toList(),
             source.collection.primaryKey(),
             deps.config().requests().maxGroups());
     Reduction reduction = aggregation.reduction();
-    return pushDown(context, source, source.filter.text(), reduction)
-        .thenCompose(first -> group(first, reduction))
-        .thenCompose(merged ->
-            orScan(
-                    merged.groups.filter(groups -> !aggregation.mayOverflow(groups)),
-                    merged.snapshot,
-                    reduction)
+    // Only the nodes of earlier builds decline to group.
+    return pushDown(context, source, reduction)
+        .thenCompose(snapshot ->
+            merge(snapshot, reduction)
+                .thenCompose(merged -> orScan(merged, snapshot, reduction))
                 .thenCompose(groups ->
-                    merged.snapshot.step(
+                    snapshot.step(
                         Columns.sizeBytes(groups),
                         () -> page(source, plan, outputs, timeOptions, aggregation, groups)))
-                .thenApply(columns -> new GroupResult(columns, merged.snapshot.responses())));
-  }
-
-  /// The `groups` at the timestamps of `snapshot`, unless they need a scan.
-  private record Merged(QuerySnapshot snapshot, Optional<List<Column>> groups) {}
-
-  /// Merges the groups of the shards. If some keys have rows on several nodes, the shards group
-  /// again without those keys, and only their rows are scanned.
-  private CompletableFuture<Merged> group(QuerySnapshot first, Reduction reduction) {
-    Source source = first.source();
-    Set<Object> repeated = repeatedKeys(first);
-    if (repeated.isEmpty()) {
-      return merge(first, reduction).thenApply(groups -> new Merged(first, groups));
-    }
-    if (source.filter.expr() instanceof Expr.RandomSample) {
-      return CompletableFuture.completedFuture(new Merged(first, Optional.empty()));
-    }
-    PrimaryKeys keys = PrimaryKeys.copyOf(repeated);
-    String others = "not (" + KeyFilter.expression(source.collection.primaryKey(), keys) + ")";
-    return pushDown(first.context(), source, KeyFilter.and(others, source.filter.text()), reduction)
-        .thenCompose(second ->
-            merge(second, reduction)
-                .thenCombine(
-                    KeyOrderScan.run(second, reduction, source.filterOf(keys)),
-                    (a, b) -> Stream.concat(a.stream(), b.stream()).toList())
-                .thenCompose(parts ->
-                    parts.size() == 2 && repeated.containsAll(repeatedKeys(second))
-                        ? merge(second, reduction, parts)
-                        : CompletableFuture.completedFuture(Optional.empty()))
-                .thenApply(groups -> new Merged(second, groups)));
-  }
-
-  private static Set<Object> repeatedKeys(QuerySnapshot snapshot) {
-    Set<Object> keys = new LinkedHashSet<>();
-    for (ReadResponse.Reduced partial : partials(snapshot)) {
-      PrimaryKeys repeated = partial.repeatedKeys();
-      for (int i = 0; repeated != null && i < repeated.size(); i++) {
-        keys.add(repeated.keyAt(i));
-      }
-    }
-    return keys;
+                .thenApply(columns -> new GroupResult(columns, snapshot.responses())));
   }
 
   private List<NamedColumn> page(
@@ -307,48 +267,66 @@ final class AggregationExecutor {
       TimestampOptions timeOptions,
       Aggregation aggregation,
       List<Column> groups) {
-    // Both maps are keyed by output name. A column is formatted like its field, which is null if
-    // the aggregate has a type of its own.
-    Map<String, Column> columns = new HashMap<>();
-    Map<String, @Nullable FieldSchema> fields = new HashMap<>();
-    for (int i = 0; i < plan.groupBy().size(); i++) {
-      FieldSchema field = plan.groupBy().get(i);
-      columns.put(field.name(), groups.get(i));
-      fields.put(field.name(), field);
-    }
+    Map<String, Output> byName = new HashMap<>();
+    Iterator<Column> keys = groups.iterator();
+    plan.groupBy()
+        .forEach((name, by) -> byName.put(name, new Output(keys.next(), by.field(), by.path())));
     for (AggregationPlan.Aggregate aggregate : plan.aggregates()) {
-      FieldSchema field = aggregate.field();
-      Column results = aggregation.apply(aggregate.metric(), groups);
-      columns.put(aggregate.name(), results);
-      boolean hasFieldType = field != null && results.type() == field.type();
-      fields.put(aggregate.name(), hasFieldType ? field : null);
+      Aggregation.Metric metric = aggregate.metric();
+      byName.put(
+          aggregate.name(),
+          new Output(aggregation.apply(metric, groups), metric.field(), metric.path()));
     }
     List<RowOrder.SortKey> order = new ArrayList<>();
     for (OrderBy orderBy : plan.order()) {
-      Column column = Objects.requireNonNull(columns.get(orderBy.name()));
+      Column column = Objects.requireNonNull(byName.get(orderBy.name())).values;
       order.add(new RowOrder.SortKey(column, orderBy.descending(), orderBy.nullsFirst()));
     }
     if (!plan.groupBy().isEmpty()) {
-      order.add(
-          new RowOrder.SortKey(
-              aggregation.firstKeys(groups), /* descending= */ false, /* nullsFirst= */ false));
+      // A repeated primary key can be the lowest of several groups.
+      List<Column> tieBreakers = new ArrayList<>(groups.subList(0, plan.groupBy().size()));
+      tieBreakers.addFirst(aggregation.firstKeys(groups));
+      for (Column column : tieBreakers) {
+        order.add(new RowOrder.SortKey(column, /* descending= */ false, /* nullsFirst= */ false));
+      }
     }
     int[] page =
         RowOrder.sorted(order, groups.getFirst().rows(), source.page.offset(), source.page.limit());
     List<NamedColumn> outputColumns = new ArrayList<>();
+    SequencedMap<String, Column> jsonKeys = new LinkedHashMap<>();
     for (String output : outputs) {
       String name = output.strip();
-      Column column = Aggregation.take(Objects.requireNonNull(columns.get(name)), page);
-      outputColumns.add(toNamedColumn(name, fields.get(name), column, timeOptions));
+      Output found = Objects.requireNonNull(byName.get(name));
+      Column column = Aggregation.take(found.values, page);
+      if (found.isJson()) {
+        jsonKeys.put(name, column);
+      } else {
+        outputColumns.add(toNamedColumn(name, found.field, column, timeOptions));
+      }
+    }
+    if (!jsonKeys.isEmpty()) {
+      // Clients add the members of a dynamic column to each row, with their own types.
+      outputColumns.add(
+          new NamedColumn(
+              CollectionSchema.DYNAMIC_FIELD, /* dynamic= */ true, JsonSortKeys.decode(jsonKeys)));
     }
     new OutputLimit("query", shardReader.maxOutputBytes())
         .check(outputColumns.stream().mapToLong(named -> named.column().sizeBytes()).sum());
     return outputColumns;
   }
 
+  /// A key or an aggregate of all groups, and the field and path that it stems from.
+  private record Output(Column values, @Nullable FieldSchema field, List<String> path) {
+    /// Returns whether the values are [JsonSortKeys].
+    boolean isJson() {
+      return !path.isEmpty() && values.type() == DataType.VARCHAR;
+    }
+  }
+
+  /// Formats a column like its field, unless it has a type of its own.
   private static NamedColumn toNamedColumn(
       String name, @Nullable FieldSchema field, Column column, TimestampOptions timeOptions) {
-    if (field == null) {
+    if (field == null || column.type() != field.type()) {
       return new NamedColumn(name, /* dynamic= */ false, column);
     }
     NamedColumn formatted = timeOptions.format(field, column);

@@ -3,47 +3,49 @@ package io.elanus.role.proxy.query;
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
-import io.elanus.base.schema.FieldSchema;
+import io.elanus.engine.expr.parse.FieldNames;
+import io.elanus.engine.expr.tree.FieldRef;
 import io.elanus.role.proxy.read.OrderBy;
 import io.elanus.role.proxy.reduce.Aggregation;
 import io.elanus.role.proxy.validation.RequestParams;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// The validated grouping, aggregation and ordering of a query: `group_by_fields`, the aggregates
-/// among its output fields, and `order_by_fields`.
-record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, List<OrderBy> order) {
+/// among its output fields, and `order_by_fields`. Each can name fields, JSON paths and dynamic
+/// keys.
+///
+/// @param groupBy the keys by the names that the client gave them
+record AggregationPlan(
+    SequencedMap<String, FieldRef> groupBy, List<Aggregate> aggregates, List<OrderBy> order) {
   // Whitespace around the field is stripped later; matching it here would cause catastrophic
   // backtracking.
   private static final Pattern AGGREGATE =
       Pattern.compile("(count|sum|avg|min|max)\\s*\\((.+)\\)", Pattern.CASE_INSENSITIVE);
 
-  /// An aggregate output. `name` is the expression as the client wrote it; `field` is null for
-  /// `count(*)`.
-  record Aggregate(String name, Aggregation.Function function, @Nullable FieldSchema field) {
-    Aggregation.Metric metric() {
-      return new Aggregation.Metric(function, field);
-    }
-  }
+  /// An aggregate output. `name` is the expression as the client wrote it.
+  record Aggregate(String name, Aggregation.Metric metric) {}
 
   /// Returns the plan, or null if the query neither groups, aggregates nor orders its rows.
   static @Nullable AggregationPlan parse(
       Map<String, String> params, List<String> outputs, CollectionSchema schema) {
-    List<FieldSchema> groupBy = new ArrayList<>();
+    SequencedMap<String, FieldRef> groupBy = new LinkedHashMap<>();
     for (String name : RequestParams.getList(params, "group_by_fields")) {
-      groupBy.add(groupField(name, schema));
+      groupBy.put(name.strip(), groupField(name, schema));
     }
     List<Aggregate> aggregates = new ArrayList<>();
     for (String output : outputs) {
       Aggregate aggregate = parseAggregate(output.strip(), schema);
       if (aggregate != null) {
         aggregates.add(aggregate);
-      } else if (!groupBy.isEmpty() && groupBy.stream().noneMatch(f -> isNamed(f, output))) {
+      } else if (!groupBy.isEmpty() && !groupBy.containsKey(output.strip())) {
         throw DbException.invalid(
             "output field " + output + " is neither a group by field nor an aggregate");
       }
@@ -65,16 +67,22 @@ record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, Li
     return !groupBy.isEmpty() || !aggregates.isEmpty();
   }
 
-  private static boolean isNamed(FieldSchema field, String name) {
-    return field.name().equals(name.strip());
+  /// Resolves a field, a JSON path or a dynamic key. Returns null for any other name.
+  private static @Nullable FieldRef resolve(String name, CollectionSchema schema) {
+    try {
+      FieldRef found = FieldNames.resolve(name, schema);
+      return found.path().isEmpty() || found.isJson() ? found : null;
+    } catch (DbException _) {
+      return null;
+    }
   }
 
-  private static FieldSchema groupField(String name, CollectionSchema schema) {
-    FieldSchema field = schema.field(name);
+  private static FieldRef groupField(String name, CollectionSchema schema) {
+    FieldRef field = resolve(name, schema);
     if (field == null) {
       throw DbException.invalid("field " + name + " not exist");
     }
-    if (!field.type().isGroupable() || field.type() == DataType.BOOL) {
+    if (field.path().isEmpty() && (!field.type().isGroupable() || field.type() == DataType.BOOL)) {
       throw DbException.invalid(
           "group by field " + name + " has unsupported data type " + field.type().wireName());
     }
@@ -94,21 +102,23 @@ record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, Li
       if (function != Aggregation.Function.COUNT) {
         throw DbException.invalid(name + "(*) is not supported, only count(*) is allowed");
       }
-      return new Aggregate(output, function, /* field= */ null);
+      return new Aggregate(output, new Aggregation.Metric(function, /* field= */ null));
     }
-    FieldSchema field = schema.field(target);
+    FieldRef field = resolve(target, schema);
     if (field == null) {
       throw DbException.invalid(
           "target field " + target + " for aggregation:" + name + " does not exist");
     }
-    Aggregation.checkFunction(function, field);
-    return new Aggregate(output, function, field);
+    if (field.path().isEmpty()) {
+      Aggregation.checkFunction(function, field.field());
+    }
+    return new Aggregate(output, new Aggregation.Metric(function, field.field(), field.path()));
   }
 
   private void checkOrderBy(OrderBy orderBy, CollectionSchema schema) {
     if (isGrouped()) {
       boolean known =
-          groupBy.stream().anyMatch(field -> isNamed(field, orderBy.name()))
+          groupBy.containsKey(orderBy.name())
               || aggregates.stream().anyMatch(aggregate -> aggregate.name.equals(orderBy.name()));
       if (!known) {
         throw DbException.invalid(
@@ -119,12 +129,8 @@ record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, Li
       }
       return;
     }
-    FieldSchema field = schema.field(orderBy.name());
-    if (field == null) {
-      throw DbException.invalid(
-          "order_by field '" + orderBy.name() + "' does not exist in collection schema");
-    }
-    if (!field.type().isOrderable()) {
+    FieldRef field = orderBy.resolve(schema);
+    if (field.path().isEmpty() && !field.type().isOrderable()) {
       throw DbException.invalid(
           "order_by field '"
               + orderBy.name()

@@ -9,6 +9,7 @@ import io.elanus.base.reduce.Reducer;
 import io.elanus.base.reduce.Reduction;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.work.WorkScope;
+import io.elanus.engine.expr.json.JsonSortKeys;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.KeyFilter;
 import io.elanus.role.proxy.read.ShardReader;
@@ -19,12 +20,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Reduces the matching rows in the proxy, reading them in pages in primary key order. This defines
-/// the result of a query that sorts or aggregates, and computes it whenever the shards cannot.
+/// Reduces the newest matching row of each primary key in the proxy, reading the rows in pages in
+/// key order. This defines the result of a query that sorts, and computes it whenever the shards
+/// cannot.
 ///
 /// Thread-safe, because its steps run one after another.
 final class KeyOrderScan {
@@ -41,7 +42,7 @@ final class KeyOrderScan {
   private final QuerySnapshot snapshot;
   private final Reduction reduction;
   private final String filter;
-  private final CompletableFuture<Optional<List<Column>>> result = new CompletableFuture<>();
+  private final CompletableFuture<List<Column>> result = new CompletableFuture<>();
   private @Nullable Reducer reducer;
   private long maxRows = ALL_ROWS - 1;
 
@@ -51,8 +52,8 @@ final class KeyOrderScan {
     this.filter = filter;
   }
 
-  /// Returns the reduction of the rows that match `filter`, or nothing if it has too many groups.
-  static CompletableFuture<Optional<List<Column>>> run(
+  /// Returns the reduction of the rows that match `filter`.
+  static CompletableFuture<List<Column>> run(
       QuerySnapshot snapshot, Reduction reduction, String filter) {
     KeyOrderScan scan = new KeyOrderScan(snapshot, reduction, filter);
     // Each page would draw another sample.
@@ -62,7 +63,7 @@ final class KeyOrderScan {
   }
 
   private void read(String pageFilter, long rows) {
-    List<FieldId> fields = reduction.inputs().stream().map(FieldSchema::id).toList();
+    List<FieldId> fields = reduction.fields().stream().map(FieldSchema::id).toList();
     CompletableFuture<List<ReadResponse>> reading =
         snapshot.read(pageFilter, fields, rows, Long.MAX_VALUE);
     reading
@@ -103,16 +104,19 @@ final class KeyOrderScan {
             .orElse(null);
     long before = WorkScope.reservedBytes();
     RankedRows merged = QueryReduce.merge(page, /* offset= */ 0, /* limit= */ -1);
-    Map<FieldSchema, List<Column>> columns = new HashMap<>();
-    reduction.inputs().forEach(field -> columns.put(field, List.of(merged.column(field))));
+    Map<Reduction.Input, List<Column>> columns = new HashMap<>();
+    for (Reduction.Input input : reduction.inputs()) {
+      columns.computeIfAbsent(
+          input, _ -> List.of(JsonSortKeys.encode(input, merged.column(input.field()))));
+    }
     long pageBytes = WorkScope.reservedBytes() - before;
     int count = merged.keys().size();
     while (shortest != null && PrimaryKeys.compare(merged.keys(), count - 1, shortest, last) > 0) {
       count--;
     }
-    target.add(field -> Objects.requireNonNull(columns.get(field)), /* selected= */ null, count);
+    target.add(input -> Objects.requireNonNull(columns.get(input)), /* selected= */ null, count);
     WorkScope.release(pageBytes);
-    return shortest == null || target.isOverLimit()
+    return shortest == null
         ? new Progress(/* lastKey= */ null, target.result())
         : new Progress(shortest.keyAt(last), /* columns= */ null);
   }
@@ -121,7 +125,7 @@ final class KeyOrderScan {
     long bytes = page.stream().mapToLong(ReadResponse::heapBytes).sum();
     snapshot.context().memory().shrink(bytes);
     if (progress.lastKey == null) {
-      result.complete(Optional.ofNullable(progress.columns));
+      result.complete(Objects.requireNonNull(progress.columns));
     } else {
       String rest = KeyFilter.after(snapshot.collection().primaryKey(), progress.lastKey);
       long poolBytes = snapshot.context().memory().pool().limitBytes();

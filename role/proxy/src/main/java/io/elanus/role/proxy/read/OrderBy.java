@@ -1,6 +1,9 @@
 package io.elanus.role.proxy.read;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.engine.expr.parse.FieldNames;
+import io.elanus.engine.expr.tree.FieldRef;
 import io.elanus.role.proxy.validation.RequestParams;
 import java.util.List;
 import java.util.Locale;
@@ -20,6 +23,22 @@ public record OrderBy(String name, boolean descending, boolean nullsFirst) {
     return RequestParams.getList(params, "order_by_fields").stream()
         .map(text -> parse(text, errorVerb))
         .toList();
+  }
+
+  /// Resolves the name as a field, a JSON path or a dynamic key. Does not check its type.
+  public FieldRef resolve(CollectionSchema schema) {
+    FieldRef fieldRef;
+    try {
+      fieldRef = FieldNames.resolve(name, schema);
+    } catch (DbException e) {
+      throw DbException.invalid("order_by field '" + name + "' does not exist in collection schema")
+          .causedBy(e);
+    }
+    if (!fieldRef.path().isEmpty() && !fieldRef.isJson()) {
+      throw DbException.invalid(
+          "order_by field '" + name + "' has brackets but is not a JSON type");
+    }
+    return fieldRef;
   }
 
   private static OrderBy parse(String text, String errorVerb) {

@@ -8,6 +8,7 @@ import io.elanus.base.reduce.Reduction.Measure;
 import io.elanus.base.reduce.Reduction.Operator;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.engine.expr.tree.FieldRef;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -23,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 public final class Aggregation {
-  /// Below 2^63 by far more than the rounding error of a sum.
-  private static final double SAFE_ABSOLUTE_SUM = 9e18;
+  /// An overflow changes a sum by a multiple of 2^64, which is far more than its rounding error.
+  private static final double OVERFLOW_DIFFERENCE = 0x1p63;
 
   private final FieldSchema rowKey;
   private final Reduction reduction;
@@ -39,20 +40,31 @@ public final class Aggregation {
   }
 
   /// An aggregate of a field; `field` is null for `count(*)`.
-  public record Metric(Function function, @Nullable FieldSchema field) {}
+  ///
+  /// @param path a path in a JSON field; empty for the field itself
+  public record Metric(Function function, @Nullable FieldSchema field, List<String> path) {
+    public Metric(Function function, @Nullable FieldSchema field) {
+      this(function, field, List.of());
+    }
+  }
 
   /// Plans an aggregation.
   ///
   /// @param rowKey a field without nulls that identifies and orders the rows
   public Aggregation(
-      List<FieldSchema> groupBy, Collection<Metric> metrics, FieldSchema rowKey, int maxGroups) {
+      List<FieldRef> groupBy, Collection<Metric> metrics, FieldSchema rowKey, int maxGroups) {
     this.rowKey = rowKey;
     Set<Measure> measures = new LinkedHashSet<>();
     metrics.forEach(metric -> measures.addAll(measuresOf(metric)));
     if (!groupBy.isEmpty()) {
       measures.add(new Measure(Operator.MIN, rowKey));
     }
-    List<Reduction.Key> keys = groupBy.stream().map(Reduction.Key::new).toList();
+    List<Reduction.Key> keys =
+        groupBy.stream()
+            .map(by ->
+                new Reduction.Key(
+                    by.field(), by.path(), /* descending= */ false, /* nullsFirst= */ false))
+            .toList();
     this.reduction = new Reduction(keys, List.copyOf(measures), maxGroups);
   }
 
@@ -60,23 +72,25 @@ public final class Aggregation {
     return reduction;
   }
 
-  /// Returns the measure that holds the value. For a sum or an average the count follows.
+  /// Returns the measure that holds the value. For a sum or an average the count follows, and for a
+  /// sum of integers also the real sum, which reveals an overflow.
   private List<Measure> measuresOf(Metric metric) {
     FieldSchema field = Objects.requireNonNullElse(metric.field(), rowKey);
+    List<String> path = metric.path();
     // Numbers without nulls share the count of rows.
     boolean isNumber = field.type().isInteger() || field.type().isFloating();
-    Measure count = new Measure(Operator.COUNT, isNumber && !field.isNullable() ? rowKey : field);
+    FieldSchema counted = isNumber && !field.isNullable() ? rowKey : field;
+    Measure realSum = new Measure(Operator.REAL_SUM, field, path);
+    Measure count =
+        new Measure(path.isEmpty() ? Operator.COUNT : Operator.NUMBER_COUNT, counted, path);
     return switch (metric.function()) {
-      case COUNT -> List.of(count);
-      case MIN -> List.of(new Measure(Operator.MIN, field));
-      case MAX -> List.of(new Measure(Operator.MAX, field));
+      case COUNT -> List.of(new Measure(Operator.COUNT, counted, path));
+      case MIN -> List.of(new Measure(Operator.MIN, field, path));
+      case MAX -> List.of(new Measure(Operator.MAX, field, path));
       case SUM, AVG ->
-          metric.function() == Function.AVG || field.type().isFloating()
-              ? List.of(new Measure(Operator.REAL_SUM, field), count)
-              : List.of(
-                  new Measure(Operator.INTEGER_SUM, field),
-                  count,
-                  new Measure(Operator.ABSOLUTE_SUM, field));
+          metric.function() == Function.SUM && field.type().isInteger()
+              ? List.of(new Measure(Operator.INTEGER_SUM, field), count, realSum)
+              : List.of(realSum, count);
     };
   }
 
@@ -89,16 +103,7 @@ public final class Aggregation {
     return column(groups, new Measure(Operator.MIN, rowKey));
   }
 
-  /// Returns whether an integer sum is so large that its overflow may depend on the order of rows.
-  public boolean mayOverflow(List<Column> groups) {
-    return reduction.measures().stream()
-        .filter(measure -> measure.operator() == Operator.ABSOLUTE_SUM)
-        .map(measure -> column(groups, measure))
-        .anyMatch(sums ->
-            IntStream.range(0, sums.rows()).anyMatch(i -> sums.doubleAt(i) > SAFE_ABSOLUTE_SUM));
-  }
-
-  /// Returns an aggregate of each group.
+  /// Returns an aggregate of each group. The minimum or maximum of a JSON path is a sort key.
   ///
   /// @throws DbException PARAMETER_INVALID if an integer sum has overflowed
   public Column apply(Metric metric, List<Column> groups) {
@@ -107,7 +112,7 @@ public final class Aggregation {
     if (measures.size() == 1) {
       return values;
     }
-    if (values.hasNulls()) {
+    if (measures.size() > 2 && hasOverflowed(values, column(groups, measures.getLast()))) {
       throw DbException.invalid("sum overflows INT64");
     }
     Column counts = column(groups, measures.get(1));
@@ -122,6 +127,14 @@ public final class Aggregation {
       }
     }
     return out.build();
+  }
+
+  /// The nodes of earlier builds report an overflow as null.
+  private static boolean hasOverflowed(Column sums, Column realSums) {
+    return sums.hasNulls()
+        || IntStream.range(0, sums.rows())
+            .anyMatch(i ->
+                Math.abs(realSums.doubleAt(i) - (double) sums.longAt(i)) > OVERFLOW_DIFFERENCE);
   }
 
   /// Copies the values at the offsets `rows`.

@@ -13,6 +13,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.work.WorkScope;
 import io.elanus.common.ingest.NamedColumn;
+import io.elanus.engine.expr.tree.FieldRef;
 import io.elanus.role.proxy.api.Bucket;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -129,7 +130,9 @@ public final class BucketTree {
     Level level = levels.get(depth);
     List<Aggregation.Metric> wanted = new ArrayList<>(level.metrics.values());
     wanted.add(COUNT);
-    Aggregation aggregation = new Aggregation(level.fields, wanted, RANK, Integer.MAX_VALUE);
+    Aggregation aggregation =
+        new Aggregation(
+            level.fields.stream().map(FieldRef::new).toList(), wanted, RANK, Integer.MAX_VALUE);
     List<Column> groups = reduce(aggregation.reduction(), rows);
     List<Column> values = groups.subList(0, level.fields.size());
     Column counts = aggregation.apply(COUNT, groups);
@@ -187,12 +190,13 @@ public final class BucketTree {
 
   private List<Column> reduce(Reduction reduction, int[] rows) {
     // The cached columns outlive the temporary scope.
-    reduction.inputs().stream().filter(field -> !field.equals(RANK)).forEach(this::column);
+    reduction.fields().stream().filter(field -> !field.equals(RANK)).forEach(this::column);
     List<Column> groups;
     try (var _ = WorkScope.temporary()) {
       Reducer reducer = Reducer.of(reduction);
-      reducer.add(field -> List.of(valuesOf(field, rows)), /* selected= */ null, rows.length);
-      groups = Objects.requireNonNull(reducer.result());
+      reducer.add(
+          input -> List.of(valuesOf(input.field(), rows)), /* selected= */ null, rows.length);
+      groups = reducer.result();
     }
     WorkScope.reserve(Columns.sizeBytes(groups));
     return groups;

@@ -2,7 +2,6 @@ package io.elanus.role.proxy.reduce;
 
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
-import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.eval.GroupKey;
@@ -123,9 +122,9 @@ public final class RowOrder {
 
   /// Compares two non-null values.
   static int compareValues(Column column, int a, int b) {
-    // Only variable-width columns have offsets, and the sortable ones hold strings.
+    // Only variable-width columns have offsets, and the sortable ones are ordered by their bytes.
     if (column.offsets() != null) {
-      return PrimaryKeys.compareUtf8(column.stringAt(a), column.stringAt(b));
+      return Arrays.compareUnsigned(column.bytesAt(a), column.bytesAt(b));
     }
     if (column.type() == DataType.BOOL) {
       return Boolean.compare(column.boolAt(a), column.boolAt(b));

@@ -3,10 +3,10 @@ package io.elanus.role.proxy.search;
 import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.reduce.Reduction;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.expr.json.JsonSortKeys;
-import io.elanus.engine.expr.parse.FieldNames;
 import io.elanus.engine.expr.tree.FieldRef;
 import io.elanus.role.proxy.read.OrderBy;
 import io.elanus.role.proxy.reduce.RankedRows;
@@ -25,12 +25,13 @@ record SearchOrder(List<Key> keys) {
   static @Nullable SearchOrder parse(Map<String, String> params, CollectionSchema schema) {
     List<Key> keys = new ArrayList<>();
     for (OrderBy order : OrderBy.parseAll(params, /* errorVerb= */ "expected")) {
-      keys.add(new Key(fieldRef(order.name(), schema), order));
+      keys.add(new Key(fieldRef(order, schema), order));
     }
     return keys.isEmpty() ? null : new SearchOrder(keys);
   }
 
-  private static FieldRef fieldRef(String name, CollectionSchema schema) {
+  private static FieldRef fieldRef(OrderBy order, CollectionSchema schema) {
+    String name = order.name();
     FieldSchema field = schema.field(name);
     if (field != null && !field.type().isOrderable()) {
       throw DbException.invalid(
@@ -41,19 +42,7 @@ record SearchOrder(List<Key> keys) {
               + "; supported types: bool, int8/16/32/64, float, double, string, varchar; for JSON"
               + " fields use path syntax like field[\"key\"]");
     }
-    try {
-      FieldRef fieldRef = FieldNames.resolve(name, schema);
-      if (fieldRef.path().isEmpty() || fieldRef.isJson()) {
-        return fieldRef;
-      }
-    } catch (DbException e) {
-      throw fieldNotFound(name).causedBy(e);
-    }
-    throw DbException.invalid("order_by field '" + name + "' has brackets but is not a JSON type");
-  }
-
-  private static DbException fieldNotFound(String name) {
-    return DbException.invalid("order_by field '" + name + "' does not exist in collection schema");
+    return order.resolve(schema);
   }
 
   /// Adds the sort fields to `fields`.
@@ -70,16 +59,10 @@ record SearchOrder(List<Key> keys) {
   RankedRows page(RankedRows hits, @Nullable GroupPlan grouping, int offset, int limit) {
     List<RowOrder.SortKey> sortKeys = new ArrayList<>();
     for (Key key : keys) {
-      Column values = hits.column(key.fieldRef.field());
-      boolean descending = key.order.descending();
-      if (key.fieldRef.isJson()) {
-        // JSON values of mixed types sort by three columns: type rank, number and string.
-        for (Column part : JsonSortKeys.of(values, key.fieldRef.path())) {
-          sortKeys.add(new RowOrder.SortKey(part, descending, key.order.nullsFirst()));
-        }
-      } else {
-        sortKeys.add(new RowOrder.SortKey(values, descending, key.order.nullsFirst()));
-      }
+      FieldRef by = key.fieldRef;
+      var input = Reduction.Input.of(by.field(), by.path(), Reduction.Encoding.SORT_KEY);
+      Column values = JsonSortKeys.encode(input, hits.column(by.field()));
+      sortKeys.add(new RowOrder.SortKey(values, key.order.descending(), key.order.nullsFirst()));
     }
     Column groups = grouping == null ? null : grouping.key().valuesOf(hits::column);
     return RowOrder.page(hits, sortKeys, groups, offset, limit);

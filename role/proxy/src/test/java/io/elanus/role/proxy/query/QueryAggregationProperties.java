@@ -70,7 +70,8 @@ class QueryAggregationProperties {
       }
       // It stands for a node of an earlier build, and often does not exist.
       int decliningShard = rng.nextInt(2 * shards);
-      // Rows that a newer one on another QueryNode supersedes. More appear between the rounds.
+      // Rows that a sort must skip for a newer one on another QueryNode. More appear between the
+      // rounds.
       List<Row> superseded = new ArrayList<>();
       int maxSuperseded = rows.isEmpty() ? 0 : rng.nextInt(2) * rng.nextInt(40);
       int maxPageRows = rng.nextInt(4) == 0 ? 300 : Integer.MAX_VALUE;
@@ -96,11 +97,8 @@ class QueryAggregationProperties {
     }
 
     /// Evaluates the only filters that the shards receive here: none, `id > n` for a scan, or `id
-    /// in [...]` and its negation.
+    /// in [...]`.
     private static boolean passes(Row row, String filter) {
-      if (filter.startsWith("not (")) {
-        return !passes(row, filter.substring("not (".length(), filter.length() - 1));
-      }
       if (filter.startsWith("id > ")) {
         return row.id > Long.parseLong(filter.substring("id > ".length()));
       }
@@ -113,21 +111,19 @@ class QueryAggregationProperties {
         ReadRequest.Count count, List<Row> newest, List<Row> older, boolean declines) {
       Reduction reduction = Objects.requireNonNull(count.reduction());
       List<Row> found = new ArrayList<>(newest);
-      older.stream().filter(row -> passes(row, count.filter())).forEach(found::add);
+      if (reduction.sortsRows()) {
+        found.addAll(older);
+      }
       Reducer reducer = Reducer.of(reduction);
       Map<FieldId, Column> columns =
-          columnsOf(reduction.inputs().stream().map(FieldSchema::id).toList(), found);
+          columnsOf(reduction.fields().stream().map(FieldSchema::id).toList(), found);
       reducer.add(
-          field -> List.of(Objects.requireNonNull(columns.get(field.id()))),
+          input -> List.of(Objects.requireNonNull(columns.get(input.field().id()))),
           /* selected= */ null,
           found.size());
       var reduced =
           new ReadResponse.Reduced(
-              Objects.requireNonNull(reducer.result()),
-              /* mayRepeatKeys= */ reduction.sortsRows() && !older.isEmpty(),
-              reduction.sortsRows() || older.isEmpty()
-                  ? null
-                  : PrimaryKeys.of(older.stream().mapToLong(Row::id).toArray()));
+              reducer.result(), /* mayRepeatKeys= */ reduction.sortsRows() && !older.isEmpty());
       return new ReadResponse.Counted(
           found.size(), FakeCluster.cost(count), declines ? null : reduced);
     }

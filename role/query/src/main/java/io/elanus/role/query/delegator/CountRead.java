@@ -1,7 +1,6 @@
 package io.elanus.role.query.delegator;
 
 import io.elanus.base.column.Column;
-import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.reduce.Reducer;
@@ -9,9 +8,8 @@ import io.elanus.base.reduce.Reduction;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.SegmentFilter;
-import io.elanus.engine.segment.reduce.SegmentMatches;
+import io.elanus.engine.segment.reduce.SegmentReduction;
 import io.elanus.role.query.search.OutputMaterializer;
-import io.elanus.role.query.search.SegmentReduction;
 import io.elanus.role.query.search.SegmentScan;
 import io.elanus.role.query.search.SegmentTarget;
 import io.elanus.role.query.search.SegmentWork;
@@ -26,14 +24,12 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Counts the rows of a shard that match a filter, and sorts or groups them on request. See
 /// [ShardRead] for threading.
 final class CountRead extends ShardRead {
-  private @Nullable Reduction reduction;
-  private @Nullable RepeatedKeys repeatedKeys;
+  private final @Nullable Reduction reduction;
   private final List<CompletableFuture<SegmentRows>> calls = new ArrayList<>();
   private @Nullable SegmentScan work;
 
@@ -51,17 +47,11 @@ final class CountRead extends ShardRead {
   SegmentWork prepare(List<SegmentTarget> targets, @Nullable SegmentFilter filter) {
     work =
         new SegmentScan(filter, targets, /* limit= */ -1, /* countOnly= */ true, context().span());
-    if (reduction != null && !reduction.sortsRows()) {
-      repeatedKeys =
-          new RepeatedKeys(
-              shard().repeatedKeys().get(), view().remote().copies(), readSnapshot().readTs());
-      // Grouping would be in vain.
-      reduction = repeatedKeys.isOverLimit() ? null : reduction;
-    }
+
     if (reduction != null) {
       // Fails if a field has been dropped.
       OutputMaterializer.fields(
-          view().schema().schema(), reduction.inputs().stream().map(FieldSchema::id).toList());
+          view().schema().schema(), reduction.fields().stream().map(FieldSchema::id).toList());
       work.keepMatches();
     }
     return work;
@@ -87,59 +77,30 @@ final class CountRead extends ShardRead {
     return wanted == null
         ? CompletableFuture.completedFuture(new ReadResponse.Counted(rows, cost()))
         : execution()
-            .run(/* expectedBytes= */ 0, () -> reduce(wanted, rows))
-            .thenCompose(Function.identity())
+            .run(/* expectedBytes= */ 0, () -> Optional.ofNullable(reduce(wanted)))
             .thenApply(reduced -> new ReadResponse.Counted(rows, cost(), reduced.orElse(null)));
   }
 
-  /// Merges the partial results of the nodes. Each node has resolved the repeated keys among its
-  /// own segments, but none can do so for a key that matches on another node as well.
-  private CompletableFuture<Optional<ReadResponse.Reduced>> reduce(Reduction wanted, long rows) {
-    List<ReducedRows> parts = new ArrayList<>();
+  /// Merges the partial results of the nodes, or returns null if one has declined. In a sort, each
+  /// node has resolved the repeated keys among its own segments, but none can do so for a key that
+  /// matches on another node as well.
+  private ReadResponse.@Nullable Reduced reduce(Reduction wanted) {
+    List<List<Column>> parts = new ArrayList<>();
     for (CompletableFuture<SegmentRows> call : calls) {
       ReducedRows remote = call.join().reduced();
       if (call.join().count() > 0) {
         if (remote == null) {
-          return CompletableFuture.completedFuture(Optional.empty());
+          return null;
         }
-        parts.add(remote);
+        parts.add(remote.columns());
       }
     }
     boolean mayRepeatKeys = wanted.sortsRows() && parts.size() + Long.signum(work().count()) > 1;
-    FieldSchema rangeKey = parts.isEmpty() ? null : view().schema().schema().primaryKey();
-    List<SegmentMatches> matches = work().matches(view()::partitionOf);
-    ReducedRows local = SegmentReduction.run(wanted, matches, rangeKey);
+    List<Column> local = SegmentReduction.run(wanted, work().matches(view()::partitionOf));
     if (local == null) {
-      return CompletableFuture.completedFuture(Optional.empty());
+      return null;
     }
     parts.add(local);
-    List<Column> columns = Reducer.merge(wanted, parts.stream().map(ReducedRows::columns).toList());
-    if (columns == null || !keyRangesOverlap(parts)) {
-      return CompletableFuture.completedFuture(
-          Optional.ofNullable(columns)
-              .map(all -> new ReadResponse.Reduced(all, mayRepeatKeys, /* repeatedKeys= */ null)));
-    }
-    RepeatedKeys repeated = Objects.requireNonNull(repeatedKeys);
-    return repeated
-        .complete(this, matches, rows)
-        .thenApply(isComplete ->
-            isComplete
-                ? Optional.of(new ReadResponse.Reduced(columns, mayRepeatKeys, repeated.keys()))
-                : Optional.empty());
-  }
-
-  /// Returns whether key ranges of two nodes overlap.
-  private static boolean keyRangesOverlap(List<ReducedRows> parts) {
-    for (int node = 0; node < parts.size(); node++) {
-      for (PrimaryKeys a : parts.get(node).keyRanges()) {
-        if (parts.subList(0, node).stream()
-            .flatMap(other -> other.keyRanges().stream())
-            .anyMatch(b ->
-                PrimaryKeys.compare(a, 0, b, 1) <= 0 && PrimaryKeys.compare(b, 0, a, 1) <= 0)) {
-          return true;
-        }
-      }
-    }
-    return false;
+    return new ReadResponse.Reduced(Reducer.merge(wanted, parts), mayRepeatKeys);
   }
 }

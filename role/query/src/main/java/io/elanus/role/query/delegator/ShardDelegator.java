@@ -33,7 +33,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -67,7 +66,6 @@ final class ShardDelegator implements WalTail.Listener {
   private final Loop loop;
   private final GuaranteeWaitQueue waiters;
   private final ActiveReads activeReads = new ActiveReads();
-  private final AtomicReference<@Nullable RepeatedKeys> repeatedKeys = new AtomicReference<>();
   private final ServiceTime serviceTime = new ServiceTime();
   private final DeleteForwarder forwarder;
   private final DeleteApplier applier;
@@ -218,11 +216,6 @@ final class ShardDelegator implements WalTail.Listener {
       throw unavailable();
     }
     return node;
-  }
-
-  /// Holds what the latest grouping has found out.
-  AtomicReference<@Nullable RepeatedKeys> repeatedKeys() {
-    return repeatedKeys;
   }
 
   ActiveReads activeReads() {

@@ -4,7 +4,6 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
-import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.QueryNodeService.SegmentState;
@@ -63,11 +62,6 @@ public final class LoadedSegment {
 
   public SegmentId id() {
     return meta.id();
-  }
-
-  /// Returns whether all rows were written at or before `ts`.
-  boolean endsBy(HybridTs ts) {
-    return ts.isAtLeast(meta.stats().maxTs());
   }
 
   public PartitionId partition() {

@@ -1,5 +1,6 @@
 package io.elanus.role.query.load;
 
+import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.Columns;
 import io.elanus.base.column.PrimaryKeys;
@@ -26,6 +27,7 @@ import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.format.HashedKeys;
+import io.elanus.engine.segment.reduce.SegmentReduction;
 import io.elanus.engine.segment.search.HitWindowCache;
 import io.elanus.role.query.QueryMetrics;
 import io.elanus.role.query.reduce.MergedHits;
@@ -36,7 +38,6 @@ import io.elanus.role.query.search.ParallelRunner;
 import io.elanus.role.query.search.RowSlice;
 import io.elanus.role.query.search.SearchStrategy;
 import io.elanus.role.query.search.SegmentPins;
-import io.elanus.role.query.search.SegmentReduction;
 import io.elanus.role.query.search.SegmentScan;
 import io.elanus.role.query.search.SegmentSearch;
 import io.elanus.role.query.search.SegmentTarget;
@@ -384,8 +385,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       List<PartitionId> partitions = request.partitionIds().stream().map(PartitionId::new).toList();
       acquired = segments.acquireAll(request.segments(), partitions);
       SegmentFilter filter = filters(context, acquired, request.snapshot()).apply(request.filter());
-      boolean isFinal =
-          acquired.stream().allMatch(each -> each.endsBy(request.snapshot().readTs()));
+
       acquired = keepMatching(acquired, filter, context.span());
       SegmentScan work =
           new SegmentScan(
@@ -397,7 +397,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       if (request.reduction() != null) {
         work.keepMatches();
       }
-      ScanJob job = new ScanJob(work, acquired, request, isFinal);
+      ScanJob job = new ScanJob(work, acquired, request);
       return read(context, acquired, () -> job);
     } catch (RuntimeException | InternalError e) {
       LoadedSegment.releaseAll(acquired);
@@ -405,8 +405,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     }
   }
 
-  private record ScanJob(
-      SegmentScan work, List<LoadedSegment> acquired, QuerySegments request, boolean isFinal)
+  private record ScanJob(SegmentScan work, List<LoadedSegment> acquired, QuerySegments request)
       implements Job<SegmentRows> {
     @Override
     public long mergeBytes() {
@@ -428,10 +427,10 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       }
       Map<SegmentId, PartitionId> partitions = new TreeMap<>();
       acquired.forEach(segment -> partitions.put(segment.id(), segment.partition()));
-      return SegmentReduction.run(
-          reduction,
-          work.matches(id -> Objects.requireNonNull(partitions.get(id))),
-          request.snapshot().schema().primaryKey());
+      List<Column> columns =
+          SegmentReduction.run(
+              reduction, work.matches(id -> Objects.requireNonNull(partitions.get(id))));
+      return columns == null ? null : new ReducedRows(columns, /* keyRanges= */ List.of());
     }
 
     @Override
@@ -441,7 +440,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
         PrimaryKeys none = stringKeys ? PrimaryKeys.of(new String[0]) : PrimaryKeys.of(new long[0]);
         ReducedRows reduced = reduce();
         return new SegmentRows(
-            none, new long[0], new RowRef[0], work.count(), workSoFar(execution), reduced, isFinal);
+            none, new long[0], new RowRef[0], work.count(), workSoFar(execution), reduced);
       }
       MergedRows merged = work.merge(List.of(), partitionsOf(acquired), stringKeys);
       work.clear();
@@ -450,9 +449,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
           merged.rowTs(),
           refs(acquired, merged.sources(), merged.rows()),
           merged.size(),
-          workSoFar(execution),
-          /* reduced= */ null,
-          isFinal);
+          workSoFar(execution));
     }
   }
 

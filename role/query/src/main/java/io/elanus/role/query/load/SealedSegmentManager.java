@@ -239,6 +239,10 @@ final class SealedSegmentManager implements AutoCloseable {
                 .map(SegmentIndexMeta::fieldId)
                 .collect(Collectors.toSet()),
             task -> runInBackground(created, List.of(task)));
+    created
+        .segment()
+        .enableAutomaticIndexes(
+            task -> Tasks.tryExecute(warmups, () -> runIfLoaded(created, task)));
     created.reportedBytes = created.segment().memoryBytes();
     segments.put(id, created);
     warmUp(created);

@@ -86,6 +86,19 @@ public final class SegmentScan implements SegmentWork {
     Segment segment = targets.get(unit).segment();
     Span segmentSpan = targets.get(unit).startSpan(span, "Segment-Query");
     try {
+      int[] first = null;
+      if (filter != null && !countOnly) {
+        try (var _ = WorkScope.temporary()) {
+          first = targets.get(unit).firstMatches(filter, limit, span);
+        }
+      }
+      if (first != null) {
+        counts[unit] = first.length;
+        segmentSpan.with("rows.passed", first.length).with("filter.plan", "key order");
+        WorkScope.reserve(MergedRows.ROW_BYTES * first.length);
+        results[unit] = withKeys(segment, first);
+        return;
+      }
       Selection selection;
       try (var _ = WorkScope.temporary()) {
         selection = targets.get(unit).select(filter, span);
@@ -118,6 +131,10 @@ public final class SegmentScan implements SegmentWork {
     try (var _ = WorkScope.temporary()) {
       rows = segment.firstByKey(selection, limit);
     }
+    return withKeys(segment, rows);
+  }
+
+  private static SortedRows withKeys(Segment segment, int[] rows) {
     long[] rowTs = new long[rows.length];
     for (int i = 0; i < rows.length; i++) {
       rowTs[i] = segment.rowTsAt(rows[i]);
@@ -165,7 +182,7 @@ public final class SegmentScan implements SegmentWork {
     return matches;
   }
 
-  /// Returns the number of local matches, ignoring the limit.
+  /// Returns the number of local matches. With a limit, it may omit those beyond it.
   public long count() {
     long total = 0;
     for (long count : counts) {

@@ -4,6 +4,7 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.trace.FilterProfile;
 import io.elanus.base.trace.Span;
 import io.elanus.base.work.WorkScope;
+import io.elanus.engine.segment.PrimaryKeyRows;
 import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
@@ -22,6 +23,13 @@ public record SegmentTarget(SegmentId id, Segment segment, ReadPoint readPoint, 
   /// Returns the visible rows of the slice that match `filter`, and profiles it if `span` asks.
   Selection select(@Nullable SegmentFilter filter, Span span) {
     return FilterProfile.bind(span, () -> slice.select(this, filter));
+  }
+
+  /// Returns the first `limit` matches by key if they can be found without evaluating `filter` on
+  /// all rows, and otherwise null.
+  int @Nullable [] firstMatches(SegmentFilter filter, long limit, Span span) {
+    return FilterProfile.<int @Nullable []>bind(
+        span, () -> PrimaryKeyRows.firstMatches(segment, readPoint, filter, limit));
   }
 
   /// Records on `span` whether the filter is served by indexes or by a scan.

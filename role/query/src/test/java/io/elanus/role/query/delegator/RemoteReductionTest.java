@@ -1,11 +1,9 @@
 package io.elanus.role.query.delegator;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.column.Column;
-import io.elanus.base.column.PrimaryKeys;
-import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.memory.MemoryUse;
@@ -14,7 +12,6 @@ import io.elanus.base.reduce.Reduction;
 import io.elanus.base.reduce.Reduction.Measure;
 import io.elanus.base.reduce.Reduction.Operator;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.base.time.HybridTs;
 import io.elanus.role.query.delegator.TestShard.Row;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.meta.SegmentMeta;
@@ -22,7 +19,6 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -38,7 +34,7 @@ class RemoteReductionTest {
   private static final Reduction HIGHEST_TAGS =
       new Reduction(
           List.of(
-              new Reduction.Key(TAG, /* descending= */ true, /* nullsFirst= */ true),
+              new Reduction.Key(TAG, List.of(), /* descending= */ true, /* nullsFirst= */ true),
               new Reduction.Key(KEY)),
           List.of(),
           /* limit= */ 4);
@@ -78,12 +74,7 @@ class RemoteReductionTest {
   }
 
   private ReadResponse.@Nullable Reduced reduce(String filter, Reduction reduction) {
-    return reduceAt(/* readTs= */ null, filter, reduction);
-  }
-
-  private ReadResponse.@Nullable Reduced reduceAt(
-      @Nullable HybridTs readTs, String filter, Reduction reduction) {
-    var guarantee = new ReadRequest.Guarantee(shard.tail.lastTick(), readTs);
+    var guarantee = new ReadRequest.Guarantee(shard.tail.lastTick(), /* readTs= */ null);
     var request = new ReadRequest.Count(TestShard.scope(), guarantee, filter, reduction);
     try (Reservation memory = shard.memory.pool(MemoryUse.REQUESTS).open("the request")) {
       CallContext context = CallContext.background("reduce").withMemory(memory);
@@ -104,8 +95,8 @@ class RemoteReductionTest {
 
   @Test
   void mergesGroupsOfAllNodesWithoutFetchingRows() {
-    assertThat(rowsOf(reduce("", countByTag(4))))
-        .containsExactlyInAnyOrder("1:2:10", "2:2:11", "3:2:21", "4:1:40");
+    assertThat(rowsOf(reduce("", countByTag(5))))
+        .containsExactlyInAnyOrder("1:2:10", "2:2:11", "3:2:21", "4:1:40", "9:1:11");
     assertThat(first.calls()).contains("query").doesNotContain("fetch");
     assertThat(second.calls()).contains("query").doesNotContain("fetch");
   }
@@ -127,117 +118,20 @@ class RemoteReductionTest {
     assertThat(ofOneNode.mayRepeatKeys()).isFalse();
   }
 
-  private @Nullable PrimaryKeys repeatedKeys() {
-    return Objects.requireNonNull(reduce("", countByTag(100))).repeatedKeys();
-  }
-
-  private static Row[] rows(int from, int step, int count) {
-    return IntStream.range(0, count)
-        .mapToObj(i -> new Row(from + step * i, 1, 0))
-        .toArray(Row[]::new);
-  }
-
   @Test
-  void upsertRepeatsNoKey() {
+  void groupsCountRepeatedKeysButNotReplacedRows() {
     shard.append(List.of(30L), GROWING, new Row(30, 4, 0));
+    shard.insert(GROWING, new Row(21, 3, 0));
 
     assertThat(rowsOf(reduce("", countByTag(100))))
-        .containsExactlyInAnyOrder("1:2:10", "2:2:11", "3:1:21", "4:2:30");
-    assertThat(repeatedKeys()).isNull();
+        .containsExactlyInAnyOrder("1:2:10", "2:2:11", "3:2:21", "4:2:30", "9:1:11");
   }
 
   @Test
-  void comparesInterleavedKeysOnceAndThenOnlyNewRows() {
-    seal(5, new NodeId(2), rows(100, 2, 3000));
-    seal(6, new NodeId(3), rows(101, 2, 3000));
-    threads.await(shard.updateView());
-    assertThat(repeatedKeys()).isNull();
-
-    int calls = first.calls().size();
-    assertThat(repeatedKeys()).isNull();
-    assertThat(first.calls()).as("only the grouping").hasSize(calls + 1);
-
-    shard.insert(GROWING, new Row(30, 5, 0), new Row(31, 5, 0));
-    assertThat(repeatedKeys()).isEqualTo(PrimaryKeys.of(30));
-
-    seal(7, new NodeId(3), new Row(6098, 1, 0));
-    threads.await(shard.updateView());
-    assertThat(repeatedKeys()).isEqualTo(PrimaryKeys.of(6098, 30));
-  }
-
-  @Test
-  void comparisonKeepsNoPageInMemory() {
-    seal(5, new NodeId(2), rows(100, 2, 3000));
-    seal(6, new NodeId(3), rows(101, 2, 3000));
-    threads.await(shard.updateView());
-    long responseBytes = 1L << 36;
-    List<Long> heldResponses = new ArrayList<>();
-    first.afterQuery =
-        (context, rows) -> {
-          context.memory().force(responseBytes); // As the transport does.
-          heldResponses.add(context.memory().bytes() / responseBytes);
-          return rows;
-        };
-
-    assertThat(repeatedKeys()).isNull();
-
-    assertThat(heldResponses)
-        .as("the groups and one page")
-        .hasSizeGreaterThan(3)
-        .containsOnly(1L, 2L);
-  }
-
-  @Test
-  void declinesGroupsIfKeysCannotBeCompared() {
-    shard.insert(GROWING, new Row(30, 5, 0));
-    first.afterQuery =
-        (_, rows) -> {
-          if (rows.keys().size() == 1) {
-            throw DbException.of(ErrorCode.MEMORY_LIMIT_EXCEEDED);
-          }
-          return rows;
-        };
-    assertThat(reduce("", countByTag(100))).isNull();
-
-    first.afterQuery = (_, rows) -> rows;
-    assertThat(repeatedKeys()).isEqualTo(PrimaryKeys.of(30));
-  }
-
-  @Test
-  void comparisonHoldsOnlyForLaterReads() {
-    shard.insert(GROWING, new Row(21, 5, 0));
-    HybridTs whileRepeated = shard.tail.lastTick();
-    shard.append(List.of(21L), GROWING, new Row(21, 4, 0));
-    assertThat(repeatedKeys()).isNull();
-
-    assertThat(Objects.requireNonNull(reduceAt(whileRepeated, "", countByTag(100))).repeatedKeys())
-        .isEqualTo(PrimaryKeys.of(21));
-  }
-
-  @Test
-  void comparisonThatMissesSealedRowsIsNotKept() {
-    HybridTs before = shard.tail.lastTick();
-    seal(5, new NodeId(3), new Row(30, 1, 0));
-    threads.await(shard.updateView());
-    assertThat(Objects.requireNonNull(reduceAt(before, "", countByTag(100))).repeatedKeys())
-        .isNull();
-
-    assertThat(repeatedKeys()).isEqualTo(PrimaryKeys.of(30));
-  }
-
-  @Test
-  void declinesGroupsIfTooManyKeysAreRepeated() {
-    seal(5, new NodeId(2), rows(100, 1, 8000));
-    seal(6, new NodeId(3), rows(100, 1, 8000));
-    threads.await(shard.updateView());
-
-    assertThat(reduce("", countByTag(100))).isNull();
-    assertThat(reduce("", countByTag(100))).isNull();
-  }
-
-  @Test
-  void declinesTooManyGroups() {
-    assertThat(reduce("", countByTag(3))).as("after the merge").isNull();
-    assertThat(reduce("pk < 40", countByTag(2))).as("on a QueryNode").isNull();
+  void rejectsTooManyGroups() {
+    assertThatThrownBy(() -> reduce("", countByTag(4)), "after the merge")
+        .hasMessageContaining("more than 4 groups");
+    assertThatThrownBy(() -> reduce("pk < 40", countByTag(2)), "on a QueryNode")
+        .hasMessageContaining("more than 2 groups");
   }
 }
