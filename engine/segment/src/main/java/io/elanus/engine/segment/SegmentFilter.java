@@ -56,7 +56,7 @@ public final class SegmentFilter {
   /// The same if its JSON must be parsed.
   private static final int JSON_FETCH_COST = 2048;
 
-  /// What comparing a string key adds to a scan. No zone map or index spares an iterator that.
+  /// The cost per row of comparing a string key, which every scan of an iterator must do.
   private static final int STRING_KEY_COST = 32;
 
   /// However expensive a scan is, at most one in this many rows is tested in key order instead.

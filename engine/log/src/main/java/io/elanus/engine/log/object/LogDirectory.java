@@ -37,7 +37,7 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
   /// listing which renews an [EpochLease] finds it.
   private static final String LOWEST_TERM = "manifests/lowest-term-";
 
-  /// Who may write the log.
+  /// The bounds that a writer must satisfy.
   ///
   /// @param latestEpoch the highest epoch that has a manifest, or 0
   /// @param lowestTerm see [#setLowestTerm]

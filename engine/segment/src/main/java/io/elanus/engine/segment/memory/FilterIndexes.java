@@ -57,7 +57,7 @@ public final class FilterIndexes {
   private final SharedCache cache;
   private final Map<Key, Slot> slots = new ConcurrentHashMap<>();
 
-  /// What to index.
+  /// The field or JSON path of an index, and its parameters.
   ///
   /// @param params those of the user's index on the field; null for an automatic index
   public record Kind(FieldRef field, @Nullable Map<String, String> params) {
