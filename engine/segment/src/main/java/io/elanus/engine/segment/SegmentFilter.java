@@ -19,7 +19,7 @@ import io.elanus.engine.expr.tree.PrimaryKeyLookup;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.segment.format.HashedKeys;
 import io.elanus.engine.segment.format.ZonePredicate;
-import io.elanus.engine.segment.memory.FilterIndexes;
+import io.elanus.engine.segment.memory.OnDemandIndexes;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -63,7 +63,7 @@ public final class SegmentFilter {
   private static final int MIN_KEY_ORDER_RATIO = 8;
 
   private final CompiledFilter predicate;
-  private final List<FilterIndexes.Kind> automaticIndexes;
+  private final List<OnDemandIndexes.Scalar> automaticIndexes;
   private final @Nullable PrimaryKeys lowestKey;
   private final List<FieldSchema> fields;
   private final @Nullable HashedKeys lookup;
@@ -85,14 +85,9 @@ public final class SegmentFilter {
     Expr expr = FilterRewriter.rewrite(parsed);
     this.predicate = FilterCompiler.compile(expr);
     this.fields = fieldsOf(expr, schema);
-    this.automaticIndexes =
-        ExprAnalysis.indexableFields(expr)
-            .distinct()
-            .limit(MAX_AUTOMATIC_INDEXES)
-            .map(field -> new FilterIndexes.Kind(field, /* params= */ null))
-            .toList();
     this.lowestKey = ExprAnalysis.lowestKey(expr);
     PrimaryKeyLookup byKey = ExprAnalysis.primaryKeyLookup(expr);
+    this.automaticIndexes = byKey == null ? automaticIndexesOf(expr) : List.of();
     this.lookup = byKey == null ? null : new HashedKeys(byKey.keys());
     Expr rest = byKey == null ? null : byKey.residual();
     this.residual = rest == null ? null : FilterCompiler.compile(rest);
@@ -106,6 +101,14 @@ public final class SegmentFilter {
     }
     Expr.Match filter = ExprAnalysis.elementFilter(parsed);
     this.elementFilter = filter == null ? null : FilterCompiler.compileElements(filter);
+  }
+
+  private static List<OnDemandIndexes.Scalar> automaticIndexesOf(Expr expr) {
+    return ExprAnalysis.indexableFields(expr)
+        .distinct()
+        .limit(MAX_AUTOMATIC_INDEXES)
+        .map(field -> new OnDemandIndexes.Scalar(field, /* params= */ null))
+        .toList();
   }
 
   private static List<FieldSchema> fieldsOf(Expr expr, CollectionSchema schema) {
@@ -136,7 +139,7 @@ public final class SegmentFilter {
   }
 
   /// Returns the indexes that could serve this filter without one of the user's.
-  public List<FilterIndexes.Kind> automaticIndexes() {
+  public List<OnDemandIndexes.Scalar> automaticIndexes() {
     return automaticIndexes;
   }
 

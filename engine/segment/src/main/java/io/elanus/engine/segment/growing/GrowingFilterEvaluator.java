@@ -1,11 +1,9 @@
 package io.elanus.engine.segment.growing;
 
 import io.elanus.base.column.Column;
-import io.elanus.base.column.Columns;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.IndexParamKeys;
-import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.eval.CompiledFilter;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.plan.IndexPlan;
@@ -15,9 +13,8 @@ import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.segment.FilterResults;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
-import io.elanus.engine.segment.memory.FilterIndexes;
-import io.elanus.engine.segment.memory.FilterIndexes.Kind;
 import io.elanus.engine.segment.memory.OnDemandIndexes;
+import io.elanus.engine.segment.memory.OnDemandIndexes.Scalar;
 import io.elanus.engine.segment.memory.SegmentArena;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -25,24 +22,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Evaluates filters on the chunks of a growing segment, with the [FilterIndexes] that they have
+/// Evaluates filters on the chunks of a growing segment, with the [OnDemandIndexes] that they have
 /// earned. A repeated filter is evaluated only on the rows that were appended since.
 ///
 /// Thread-safe.
 final class GrowingFilterEvaluator {
-  /// A read starts no more builds once it has indexed this much, which bounds its latency.
-  private static final long BUILD_BYTES_PER_READ = 4 << 20;
-
-  /// Indexing a short value takes about as long as indexing this many bytes.
-  private static final long MIN_BYTES_PER_ROW = 64;
 
   private final Segment segment;
   private final GrowingChunks chunks;
-  private final FilterIndexes indexes;
+  private final OnDemandIndexes indexes;
   private final FilterResults results;
 
   GrowingFilterEvaluator(
-      Segment segment, GrowingChunks chunks, FilterIndexes indexes, SegmentArena arena) {
+      Segment segment, GrowingChunks chunks, OnDemandIndexes indexes, SegmentArena arena) {
     this.segment = segment;
     this.chunks = chunks;
     this.indexes = indexes;
@@ -76,13 +68,13 @@ final class GrowingFilterEvaluator {
 
   /// Returns the user's indexes on the filter's fields, and automatic ones where those do not
   /// serve.
-  private static List<Kind> kindsOf(SegmentFilter filter, List<IndexDefinition> definitions) {
-    List<Kind> kinds = new ArrayList<>(filter.automaticIndexes());
+  private static List<Scalar> kindsOf(SegmentFilter filter, List<IndexDefinition> definitions) {
+    List<Scalar> kinds = new ArrayList<>(filter.automaticIndexes());
     for (FieldSchema field : filter.fields()) {
       for (IndexDefinition definition : definitions) {
         if (definition.field().equals(field.id()) && !field.type().isVector()) {
           FieldRef whole = new FieldRef(field);
-          kinds.add(new Kind(whole, definition.params()));
+          kinds.add(new Scalar(whole, definition.params()));
           if (!whole.isJson()
               && !IndexParamKeys.indexType(definition.params()).equalsIgnoreCase("NGRAM")) {
             kinds.removeIf(kind -> kind.params() == null && kind.field().id().equals(field.id()));
@@ -94,8 +86,8 @@ final class GrowingFilterEvaluator {
   }
 
   private void addMatches(
-      SegmentFilter filter, int from, int bound, List<Kind> kinds, long[] words) {
-    long builtBytes = 0;
+      SegmentFilter filter, int from, int bound, List<Scalar> kinds, long[] words) {
+    OnDemandIndexes.Read read = indexes.read();
     for (GrowingChunk chunk : chunks.all()) {
       int count = Math.min(chunk.capacity, bound - chunk.firstRow);
       int scanFrom = Math.max(0, from - chunk.firstRow);
@@ -121,41 +113,35 @@ final class GrowingFilterEvaluator {
         matches += addAll(rest, chunk, words);
       }
       boolean isSelective = SegmentFilter.isSelective(matches, testedRows);
-      for (Kind kind : kinds) {
-        if (testedRows > 0
-            && builtBytes < BUILD_BYTES_PER_READ
-            && (isSelective || kind.params() != null)) {
-          builtBytes += recordScan(kind, chunk, rows, filter.scanCost(testedRows));
+      for (Scalar kind : kinds) {
+        Column column =
+            testedRows > 0 && (isSelective || kind.params() != null)
+                ? rows.column(kind.field().id())
+                : null;
+        if (column != null) {
+          read.recordScan(
+              kind,
+              chunk.firstRow,
+              column,
+              column.rows() == chunk.capacity,
+              filter.scanCost(testedRows));
         }
       }
     }
   }
 
-  /// Builds the index of a chunk if it is due, and returns the bytes that it has indexed.
-  private long recordScan(Kind kind, GrowingChunk chunk, ColumnSource rows, long cost) {
-    Column column = rows.column(kind.field().id());
-    if (column == null
-        || !indexes.recordScan(
-            kind, chunk.firstRow, column, column.rows() == chunk.capacity, cost)) {
-      return 0;
-    }
-    WorkScope.checkCancelled();
-    indexes.build(kind, chunk.firstRow, column, /* checkIntact= */ () -> {});
-    return Math.max(Columns.dataBytes(column, 0, column.rows()), MIN_BYTES_PER_ROW * column.rows());
-  }
-
   /// Returns the longest prefix of a chunk that has an index, with all indexes of just that prefix.
-  private ColumnSource indexedPrefix(GrowingChunk chunk, List<Kind> kinds) {
+  private ColumnSource indexedPrefix(GrowingChunk chunk, List<Scalar> kinds) {
     Map<FieldId, List<ScalarIndex>> found = new TreeMap<>();
     int longest = 0;
-    for (Kind kind : kinds) {
-      ScalarIndex index = indexes.find(kind, chunk.firstRow);
-      if (index != null && index.values().rows() >= longest) {
-        if (index.values().rows() > longest) {
+    for (Scalar kind : kinds) {
+      OnDemandIndexes.Prefix<ScalarIndex> prefix = indexes.find(kind, chunk.firstRow);
+      if (prefix != null && prefix.rows() >= longest) {
+        if (prefix.rows() > longest) {
           found.clear();
-          longest = index.values().rows();
+          longest = prefix.rows();
         }
-        found.computeIfAbsent(kind.field().id(), _ -> new ArrayList<>()).add(index);
+        found.computeIfAbsent(kind.field().id(), _ -> new ArrayList<>()).add(prefix.index());
       }
     }
     return chunk.source(longest, found);

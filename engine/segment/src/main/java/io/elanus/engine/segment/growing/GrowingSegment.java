@@ -31,7 +31,6 @@ import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.Selection;
 import io.elanus.engine.segment.format.HashedKeys;
 import io.elanus.engine.segment.memory.DeletedRows;
-import io.elanus.engine.segment.memory.FilterIndexes;
 import io.elanus.engine.segment.memory.FunctionBackfill;
 import io.elanus.engine.segment.memory.GrowingColumn;
 import io.elanus.engine.segment.memory.OnDemandIndexes;
@@ -79,7 +78,7 @@ public final class GrowingSegment implements Segment {
   private final GrowingChunks chunks;
   private final GrowingKeyIndex keys;
   private final OnDemandIndexes indexes;
-  private final FilterIndexes filterIndexes;
+
   private final GrowingFilterEvaluator filters;
   private final GrowingSearcher searcher;
   private final DeletedRows deletes;
@@ -119,8 +118,8 @@ public final class GrowingSegment implements Segment {
     this.deletes = new DeletedRows(arena);
     this.backfill = new FunctionBackfill(_ -> chunks.batches(rows), arena, Cancellation.NONE);
     this.indexes = new OnDemandIndexes(arena, content.store().epochs(), retired);
-    this.filterIndexes = new FilterIndexes(arena, content.store().epochs(), retired);
-    this.filters = new GrowingFilterEvaluator(this, chunks, filterIndexes, arena);
+
+    this.filters = new GrowingFilterEvaluator(this, chunks, indexes, arena);
     this.groups = new GroupOrdinals.Cache(arena);
     this.searcher = new GrowingSearcher(schema, chunks, backfill, codes, indexes);
     this.keyField = schema.primaryKey();
@@ -152,7 +151,12 @@ public final class GrowingSegment implements Segment {
       List<IndexDefinition> dropped = new ArrayList<>(definitions);
       dropped.removeAll(current);
       definitions = current;
-      dropped.forEach(index -> filterIndexes.remove(index.field(), index.params()));
+      for (IndexDefinition index : dropped) {
+        indexes.remove(kind ->
+            kind instanceof OnDemandIndexes.Scalar scalar
+                && scalar.field().id().equals(index.field())
+                && index.params().equals(scalar.params()));
+      }
     }
   }
 
@@ -182,7 +186,6 @@ public final class GrowingSegment implements Segment {
     return codeBytes
         + chunks.sizeBytes()
         + indexes.sizeBytes()
-        + filterIndexes.sizeBytes()
         + keys.sizeBytes()
         + deletes.sizeBytes()
         + backfill.sizeBytes();

@@ -17,18 +17,18 @@ import io.elanus.engine.segment.format.SegmentFormat;
 import io.elanus.engine.segment.format.SegmentMemory;
 import io.elanus.engine.segment.format.ZoneMap;
 import io.elanus.engine.segment.format.ZonePredicate;
-import io.elanus.engine.segment.memory.FilterIndexes;
 import io.elanus.engine.segment.memory.OnDemandIndexes;
 import io.elanus.engine.text.terms.TermIndex;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Predicate;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Evaluates filters on a sealed segment with its scalar indexes and zone maps. Selective scans
-/// earn [FilterIndexes], which are built in the background. Results ignore deletes and timestamps,
-/// so they never change and the most recent ones are cached.
+/// earn [OnDemandIndexes], which are built in the background. Results ignore deletes and
+/// timestamps, so they never change and the most recent ones are cached.
 ///
 /// Thread-safe.
 final class SealedFilterEvaluator {
@@ -37,20 +37,24 @@ final class SealedFilterEvaluator {
   private final ColumnSource source = new Source(List.of());
   private final FilterResults cache;
   private final SegmentMemory memory;
-  private final FilterIndexes automatic;
+  private final OnDemandIndexes automatic;
 
   /// See [SealedSegment#enableAutomaticIndexes]; null until then.
-  private volatile @Nullable Predicate<Runnable> tryExecute;
+  private volatile @Nullable Function<Runnable, Future<?>> background;
 
   /// One build at a time keeps the filters on one segment from filling the executor's queue.
-  private final AtomicBoolean isBuildPending = new AtomicBoolean();
+  private volatile Future<?> lastBuild = CompletableFuture.completedFuture(null);
 
-  SealedFilterEvaluator(SealedColumns columns, SegmentIndexes indexes, SegmentMemory memory) {
+  SealedFilterEvaluator(
+      SealedColumns columns,
+      SegmentIndexes indexes,
+      OnDemandIndexes automatic,
+      SegmentMemory memory) {
     this.columns = columns;
     this.indexes = indexes;
     this.memory = memory;
     this.cache = new FilterResults(columns.allocator());
-    this.automatic = new FilterIndexes(columns.allocator(), memory.reads(), memory.cancellation());
+    this.automatic = automatic;
   }
 
   /// Returns the columns and indexes in the form that compiled predicates read.
@@ -58,12 +62,8 @@ final class SealedFilterEvaluator {
     return source;
   }
 
-  void enableAutomaticIndexes(Predicate<Runnable> executor) {
-    tryExecute = executor;
-  }
-
-  long sizeBytes() {
-    return automatic.sizeBytes();
+  void enableAutomaticIndexes(Function<Runnable, Future<?>> executor) {
+    background = executor;
   }
 
   /// Returns whether a field of `filter` has an index, without opening it.
@@ -99,8 +99,6 @@ final class SealedFilterEvaluator {
 
   void discardDerived() {
     cache.clear();
-    automatic.clear();
-    isBuildPending.set(false); // The damage may have prevented the task from starting.
   }
 
   private long[] executeOrScan(SegmentFilter filter, Segment segment) {
@@ -110,7 +108,7 @@ final class SealedFilterEvaluator {
         plan == null
             ? scan(filter, words)
             : filter.retainMatching(plan, segment, source, /* firstRow= */ 0, words);
-    Predicate<Runnable> executor = tryExecute;
+    Function<Runnable, Future<?>> executor = background;
     if (executor != null
         && testedRows > 0
         && columns.rows() >= OnDemandIndexes.MIN_SEGMENT_ROWS
@@ -122,25 +120,19 @@ final class SealedFilterEvaluator {
     return words;
   }
 
-  private void recordScan(FilterIndexes.Kind kind, long cost, Predicate<Runnable> executor) {
+  private void recordScan(
+      OnDemandIndexes.Scalar kind, long cost, Function<Runnable, Future<?>> executor) {
     FieldRef field = kind.field();
     Column column = columns.column(field.id());
     if (column != null
-        && !isBuildPending.get()
+        && lastBuild.isDone()
         && indexes.scalarIndexes(field.id()).stream()
             .noneMatch(index -> index.hasValuesAt(field.path()))
-        && automatic.recordScan(kind, /* firstRow= */ 0, column, /* isComplete= */ true, cost)
-        && isBuildPending.compareAndSet(false, true)
-        && !executor.test(() -> build(kind, column))) {
-      isBuildPending.set(false);
-    }
-  }
-
-  private void build(FilterIndexes.Kind kind, Column column) {
-    try {
-      automatic.build(kind, /* firstRow= */ 0, column, memory.watchCache());
-    } finally {
-      isBuildPending.set(false);
+        && automatic.recordScan(kind, /* firstRow= */ 0, column, /* isComplete= */ true, cost)) {
+      lastBuild =
+          executor.apply(() ->
+              automatic.build(
+                  kind, /* firstRow= */ 0, column, /* isComplete= */ true, memory.watchCache()));
     }
   }
 
@@ -211,9 +203,9 @@ final class SealedFilterEvaluator {
 
   private final class Source implements ColumnSource {
     /// The automatic indexes to offer, if they have been built.
-    private final List<FilterIndexes.Kind> kinds;
+    private final List<OnDemandIndexes.Scalar> kinds;
 
-    Source(List<FilterIndexes.Kind> kinds) {
+    Source(List<OnDemandIndexes.Scalar> kinds) {
       this.kinds = kinds;
     }
 
@@ -230,11 +222,11 @@ final class SealedFilterEvaluator {
     @Override
     public List<ScalarIndex> indexes(FieldId id) {
       List<ScalarIndex> all = new ArrayList<>(indexes.scalarIndexes(id));
-      for (FilterIndexes.Kind kind : kinds) {
-        ScalarIndex index =
+      for (OnDemandIndexes.Scalar kind : kinds) {
+        OnDemandIndexes.Prefix<ScalarIndex> built =
             kind.field().id().equals(id) ? automatic.find(kind, /* firstRow= */ 0) : null;
-        if (index != null) {
-          all.add(index);
+        if (built != null) {
+          all.add(built.index());
         }
       }
       return all;

@@ -55,10 +55,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.IntToLongFunction;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -102,8 +102,9 @@ public final class SealedSegment implements Segment {
     this.indexReads = memory.reads();
     this.columns = new SealedColumns(path, manifest, memory);
     this.mappedFiles = columns.allFiles().toList();
-    this.filters = new SealedFilterEvaluator(columns, indexes, memory);
+
     this.onDemand = new OnDemandIndexes(columns.allocator(), indexReads, memory.cancellation());
+    this.filters = new SealedFilterEvaluator(columns, indexes, onDemand, memory);
     this.groups = new GroupOrdinals.Cache(columns.allocator());
     this.deletes = new DeletedRows(columns.allocator());
     this.keyFilter = new KeyBloomFilter(columns.allocator(), memory);
@@ -267,11 +268,7 @@ public final class SealedSegment implements Segment {
 
   @Override
   public long memoryBytes() {
-    return columns.sizeBytes()
-        + indexes.sizeBytes()
-        + onDemand.sizeBytes()
-        + filters.sizeBytes()
-        + deletes.sizeBytes();
+    return columns.sizeBytes() + indexes.sizeBytes() + onDemand.sizeBytes() + deletes.sizeBytes();
   }
 
   @Override
@@ -373,9 +370,10 @@ public final class SealedSegment implements Segment {
 
   /// Lets selective filters build scalar indexes in memory. Reads must then pin [#indexReads].
   ///
-  /// @param tryExecute queues a task that runs like a read of this segment, or returns false
-  public void enableAutomaticIndexes(Predicate<Runnable> tryExecute) {
-    filters.enableAutomaticIndexes(tryExecute);
+  /// @param executor queues a task that runs like a read of this segment. Its future must also
+  ///   complete if the task never runs.
+  public void enableAutomaticIndexes(Function<Runnable, Future<?>> executor) {
+    filters.enableAutomaticIndexes(executor);
   }
 
   /// Lets filters read a term file or a shredded file instead of analyzing or parsing its column.

@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -172,10 +173,7 @@ class AutomaticIndexesTest {
             store,
             "s",
             SegmentMemory.mapped(store, Workspace.open(budget, "test", Cancellation.NONE)));
-    sealed.enableAutomaticIndexes(build -> {
-      build.run();
-      return true;
-    });
+    sealed.enableAutomaticIndexes(build -> CompletableFuture.runAsync(build, Runnable::run));
     return sealed;
   }
 

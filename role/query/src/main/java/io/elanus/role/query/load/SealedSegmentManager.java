@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -239,10 +240,7 @@ final class SealedSegmentManager implements AutoCloseable {
                 .map(SegmentIndexMeta::fieldId)
                 .collect(Collectors.toSet()),
             task -> runInBackground(created, List.of(task)));
-    created
-        .segment()
-        .enableAutomaticIndexes(
-            task -> Tasks.tryExecute(warmups, () -> runIfLoaded(created, task)));
+    created.segment().enableAutomaticIndexes(task -> submit(created, task));
     created.reportedBytes = created.segment().memoryBytes();
     segments.put(id, created);
     warmUp(created);
@@ -272,6 +270,21 @@ final class SealedSegmentManager implements AutoCloseable {
           .addKeyValue("segment", segment.id())
           .log("warm-up queue is full, skipping warm-up");
     }
+  }
+
+  /// Returns a future that completes when `read` has run, or is known never to run.
+  private Future<?> submit(LoadedSegment segment, Runnable read) {
+    CompletableFuture<Void> ended = new CompletableFuture<>();
+    Runnable task =
+        () -> {
+          try {
+            runIfLoaded(segment, read);
+          } finally {
+            ended.complete(null);
+          }
+        };
+    Tasks.executeOrFail(warmups, task, ended::completeExceptionally);
+    return ended;
   }
 
   private void runIfLoaded(LoadedSegment segment, Runnable read) {
