@@ -40,6 +40,7 @@ import io.elanus.testkit.Seeds;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -234,9 +235,19 @@ class ShreddedJsonTest {
 
   private record Scanned(int matches, int undecided, long bytesRead) {}
 
+  /// Scans without access to the documents.
   private static Scanned scan(
       ShreddedJson shredded, JsonPathReader.ValuePredicate predicate, String... path) {
-    ShreddedScan scan = new ShreddedScan(shredded, List.of(path), predicate, shredded.rows());
+    return scan(shredded, _ -> null, predicate, path);
+  }
+
+  private static Scanned scan(
+      ShreddedJson shredded,
+      IntFunction<@Nullable ByteBuffer> documents,
+      JsonPathReader.ValuePredicate predicate,
+      String... path) {
+    ShreddedScan scan =
+        new ShreddedScan(shredded, List.of(path), predicate, shredded.rows(), documents);
     long[] matches = new long[shredded.rows() / Long.SIZE];
     long[] undecided = new long[matches.length];
     scan.evaluate(0, matches.length, matches, undecided);
@@ -281,6 +292,63 @@ class ShreddedJsonTest {
     assertThat(scans).allMatch(each -> each.undecided == 0 && each.bytesRead < 3L * rows);
     assertThat(scan(shredded, equalTo(Value.of(17 + text)), "text").undecided).isOne();
     assertThat(shredded.sizeBytes()).isLessThan(70L * rows);
+  }
+
+  /// Returns a document whose strings are truncated. Some recur at other offsets, or have escapes.
+  private static String withLongStrings(int row) {
+    String escape = List.of("", "é", "\\n", "\\u00e9\\\"").get(row % 4);
+    String url = "https://files.example.com/" + "shared/".repeat(9) + escape + row % 2900 + ".pdf";
+    return "{\"text\":\"%s%d\",%s\"url\" : \"%s\" ,\"links\":[1, \"%s\"]}"
+        .formatted("lorem ipsum ".repeat(40), row, " ".repeat(row % 7), url, url);
+  }
+
+  @Test
+  void decidesTruncatedStringsWithoutParsingTheirDocuments() {
+    int rows = 6400;
+    ColumnBatch batch = batch(0, rows, ShreddedJsonTest::withLongStrings);
+    ShreddedJson shredded = requireNonNull(ShreddedFile.read(file(batch), rows));
+    IntFunction<@Nullable ByteBuffer> unparsable =
+        row -> ByteBuffer.wrap(meta(batch).bytesAt(row)).put(0, (byte) '?');
+    var like = new JsonPredicates.Matches(LikePattern.of("%77.pdf"), /* whenNoString= */ false);
+
+    assertThat(scan(shredded, like, "url").undecided).isGreaterThan(rows / 4);
+    Scanned scanned = scan(shredded, unparsable, like, "url");
+
+    assertThat(scanned.undecided).isZero();
+    assertThat(scanned.matches).isEqualTo(rows / 100);
+  }
+
+  @Test
+  void truncatedStringsMatchTheSameRowsAsTheDocuments() {
+    ColumnBatch batch = batch(0, 9000, ShreddedJsonTest::withLongStrings);
+    SealedSegment sealed = seal(batch);
+    sealed.attachTerms(file(batch));
+    GrowingSegment growing = new GrowingSegment(SCHEMA);
+    growing.append(batch, TS);
+    String folder = "https://files.example.com/" + "shared/".repeat(9);
+    List<String> filters =
+        List.of(
+            "meta['url'] like '%s1%%'".formatted(folder),
+            "meta['url'] like '%é1_.pdf'",
+            "meta['url'] like '%é\"%'",
+            "not meta['text'] like '%m 12%'",
+            "meta['url'] == '%sé5.pdf'".formatted(folder),
+            "meta['url'] != '%s8.pdf'".formatted(folder),
+            "'%s2' < meta['url'] <= '%s4.pdf'".formatted(folder, folder),
+            "meta['url'] in ['%s\\n6.pdf', 'x']".formatted(folder),
+            "json_contains(meta['links'], '%s12.pdf')".formatted(folder),
+            "id %% 3 == 0 and meta['links'][1] >= '%s7'".formatted(folder));
+
+    for (String filter : filters) {
+      SegmentFilter compiled = requireNonNull(SegmentFilter.compile(filter, SCHEMA));
+      BitSet expected = BitSet.valueOf(compiled.predicate().evaluate(ColumnSource.of(batch)));
+      assertThat(expected.cardinality()).as(filter).isBetween(1, batch.rows() - 1);
+      for (Segment segment : List.of(sealed, growing, growing, growing)) {
+        assertSelects(segment, filter, expected);
+      }
+    }
+    sealed.release();
+    growing.release();
   }
 
   @Test

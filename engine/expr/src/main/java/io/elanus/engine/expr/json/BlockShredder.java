@@ -111,7 +111,7 @@ final class BlockShredder implements JsonPathReader.ValuePredicate {
         return visitArray(node, parser);
       }
       case VALUE_STRING -> {
-        if (!values.addString(row, parser.getString())) {
+        if (!values.addString(row, parser)) {
           addOverflow(node.path.hash(), row);
         }
       }

@@ -7,6 +7,8 @@ import io.elanus.base.work.WorkScope;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /// Evaluates one of the [JsonPredicates] on [ShreddedJson]. Each row either gets the result that
@@ -14,7 +16,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 public final class ShreddedScan {
+  /// Parsing a document costs at least as much as testing this many strings in place.
+  private static final int LITERALS_PER_DOCUMENT = 4;
+
   private final ShreddedJson shredded;
+  private final IntFunction<@Nullable ByteBuffer> documents;
   private final List<String> steps;
   private final JsonPathReader.ValuePredicate predicate;
   private final int wantedRows;
@@ -30,11 +36,15 @@ public final class ShreddedScan {
   /// Creates a scan of `path`, which starts with the path that was shredded.
   ///
   /// @param wantedRows how many rows of a block the caller needs, which bounds the effort
+  /// @param documents returns the document of a row of the column in an array that is valid until
+  ///   the next call, or null if it is not at hand
   public ShreddedScan(
       ShreddedJson shredded,
       List<String> path,
       JsonPathReader.ValuePredicate predicate,
-      int wantedRows) {
+      int wantedRows,
+      IntFunction<@Nullable ByteBuffer> documents) {
+    this.documents = documents;
     this.wantedRows = wantedRows;
     this.shredded = shredded;
     this.steps = path.subList(shredded.depth(), path.size());
@@ -101,8 +111,46 @@ public final class ShreddedScan {
       return null;
     }
     Subcolumn values = new Subcolumn(stored);
-    values.translate(DictionaryFilter.evaluate(test, values, wantedRows), results);
+    byte[] byCode = DictionaryFilter.evaluate(test, values, wantedRows);
+    if (values.stringLimit() < Integer.MAX_VALUE) {
+      decideTruncated(test, values, byCode);
+    }
+    values.translate(byCode, results);
     return values;
+  }
+
+  /// Decides truncated strings by reading them from their documents, which are not parsed for that.
+  private void decideTruncated(
+      JsonPathReader.ValuePredicate test, Subcolumn values, byte[] byCode) {
+    // The documents are read in the order of their rows, in which they are stored.
+    int[] codeByRow = new int[blockRows];
+    int count = 0;
+    for (int code = values.start(Subcolumn.STRING); code < values.codes(); code++) {
+      Subcolumn.Literal literal = byCode[code] == UNDECIDED ? values.literalOf(code) : null;
+      if (literal != null) {
+        codeByRow[literal.row()] = code;
+        count++;
+      }
+    }
+    if (count == 0 || count > LITERALS_PER_DOCUMENT * wantedRows) {
+      return;
+    }
+    for (int row = 0; row < blockRows; row++) {
+      int code = codeByRow[row];
+      ByteBuffer document =
+          code == 0 ? null : documents.apply(shredded.firstRow() + block * blockRows + row);
+      if (document != null) {
+        Subcolumn.Literal literal = Objects.requireNonNull(values.literalOf(code));
+        int start = document.arrayOffset() + document.position();
+        int from = start + literal.from();
+        int to = start + literal.to();
+        byCode[code] =
+            RowResults.of(
+                (test instanceof JsonPredicates.Matches matches && !literal.hasEscapes())
+                    ? matches.pattern.matches(document.array(), from + 1, to - 1)
+                    : JsonPathReader.evaluate(document.array(), from, to, List.of(), test));
+      }
+    }
   }
 
   private @Nullable ByteBuffer read(ShreddedPath path) {

@@ -3,6 +3,7 @@ package io.elanus.engine.expr.json;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
 
 /// Reads the values that one path has in one block of [ShreddedJson], as a dictionary and a code
 /// per row. Code 0 means that the path is missing. The other codes are ordered by kind and then by
@@ -53,6 +54,9 @@ final class Subcolumn {
   private final int storedCodes;
   private final int stringLimit;
   private byte[] text = new byte[64];
+
+  /// The position of a string, with its quotes, in the document of a row of the block.
+  record Literal(int row, int from, int to, boolean hasEscapes) {}
 
   Subcolumn(ByteBuffer bytes) {
     this.bytes = bytes;
@@ -143,6 +147,17 @@ final class Subcolumn {
 
   int hashOfTruncated(int code) {
     return bytes.getInt(stringOffset(code) + stringLimit);
+  }
+
+  /// Returns where the whole of a truncated string can be read, or null if that is not stored or
+  /// the string is not truncated.
+  @Nullable Literal literalOf(int code) {
+    int at = stringOffset(code) + stringLimit + Integer.BYTES;
+    if (stringLimit == 0 || at >= stringOffset(code + 1)) {
+      return null;
+    }
+    int row = bytes.getChar(at);
+    return new Literal(row / 2, bytes.getChar(at + 2), bytes.getChar(at + 4), row % 2 == 1);
   }
 
   private int stringOffset(int code) {

@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
 
 /// Collects the values of one path in one block, and encodes them as a [Subcolumn]. Reserves its
 /// memory in the current [WorkScope].
@@ -22,7 +23,7 @@ final class SubcolumnWriter {
   private static final int VALUE_BYTES = 24;
 
   /// A distinct string with its array and its entries, excluding the characters.
-  private static final int STRING_BYTES = 144;
+  private static final int STRING_BYTES = 176;
 
   // Bound the prefix of truncated strings.
   private static final int MIN_PREFIX_BYTES = 12;
@@ -38,7 +39,7 @@ final class SubcolumnWriter {
   private int count;
   private long stringBytes;
 
-  private record Text(int id, byte[] utf8, int hash) {}
+  private record Text(int id, byte[] utf8, int hash, Subcolumn.@Nullable Literal literal) {}
 
   /// Returns the UTF-8 of `text`, or null if it has an unpaired surrogate.
   static byte @Nullable [] encode(String text) {
@@ -73,8 +74,10 @@ final class SubcolumnWriter {
     values[count++] = value;
   }
 
-  /// Like [#add], but returns false and adds nothing if the string cannot be encoded.
-  boolean addString(int row, String value) {
+  /// Like [#add] for the current string of a parser that reads the row's document. Returns false
+  /// and adds nothing if the string cannot be encoded.
+  boolean addString(int row, JsonParser parser) {
+    String value = parser.getString();
     Text text = texts.get(value);
     if (text == null) {
       WorkScope.reserve(STRING_BYTES + 4L * value.length());
@@ -82,12 +85,27 @@ final class SubcolumnWriter {
       if (utf8 == null) {
         return false;
       }
-      text = new Text(texts.size(), utf8, value.hashCode());
+      text = new Text(texts.size(), utf8, value.hashCode(), literalOf(row, parser, utf8));
       texts.put(value, text);
       stringBytes += utf8.length;
     }
     add(row, STRING, text.id);
     return true;
+  }
+
+  /// Returns the position of the current string, or null if it is never truncated or has no
+  /// position that can be stored.
+  private static Subcolumn.@Nullable Literal literalOf(int row, JsonParser parser, byte[] utf8) {
+    if (utf8.length < MIN_PREFIX_BYTES) {
+      return null;
+    }
+    long from = parser.currentTokenLocation().getByteOffset();
+    long to = parser.currentLocation().getByteOffset();
+    // Every escape sequence is longer than the character that it stands for.
+    boolean hasEscapes = to - from - 2 != utf8.length;
+    return to > Character.MAX_VALUE
+        ? null
+        : new Subcolumn.Literal(row, (int) from, (int) to, hasEscapes);
   }
 
   /// Appends the subcolumn of a block of `blockRows` rows.
@@ -201,6 +219,12 @@ final class SubcolumnWriter {
       out.raw(text.utf8, 0, Math.min(text.utf8.length, limit));
       if (text.utf8.length >= limit) {
         out.i32(text.hash);
+        Subcolumn.Literal literal = text.literal;
+        if (literal != null) {
+          unsigned(out, 2L * literal.row() + (literal.hasEscapes() ? 1 : 0), 2);
+          unsigned(out, literal.from(), 2);
+          unsigned(out, literal.to(), 2);
+        }
       }
     }
     out.setI32(start + Integer.BYTES * sorted.size(), out.size() - start);

@@ -8,7 +8,9 @@ import io.elanus.engine.expr.json.ShreddedScan;
 import io.elanus.engine.expr.plan.AccessPath;
 import io.elanus.engine.expr.plan.IndexPlanner;
 import io.elanus.engine.expr.source.ChunkCursor;
+import io.elanus.engine.expr.source.VariableWidthReader;
 import io.elanus.engine.expr.tree.LikePattern;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +51,8 @@ public final class JsonPathNode extends StringNodes.VariableWidthNode {
       return;
     }
     long[] undecided = chunk.borrowBitSet();
-    ShreddedScan scan = new ShreddedScan(shredded, path, predicate, wantedRows);
+    ShreddedScan scan =
+        new ShreddedScan(shredded, path, predicate, wantedRows, row -> document(chunk, row));
     scan.evaluate(chunk.firstRow(), words, out, undecided);
     int parsedRows = 0;
     for (int w = 0; w < words; w++) {
@@ -66,6 +69,17 @@ public final class JsonPathNode extends StringNodes.VariableWidthNode {
       chunk.recycle(parsed);
     }
     chunk.recycle(undecided);
+  }
+
+  private @Nullable ByteBuffer document(ChunkCursor chunk, int row) {
+    int index = row - chunk.firstRow();
+    if (index < 0 || index >= chunk.rows()) {
+      return null;
+    }
+    chunk.checkCancelled();
+    VariableWidthReader reader = chunk.reader(slot);
+    int offset = reader.loadValue(index);
+    return ByteBuffer.wrap(reader.window(), offset, reader.length(index));
   }
 
   /// Plans only the true case. The false case includes missing paths, which are not indexed.
