@@ -279,6 +279,17 @@ class QueryAggregationIT {
                 "count(rank)",
                 "min(rank)"))
         .containsExactly("4.5 1.5 6 true");
+    assertThat(
+            query(
+                all, "groupByFields", List.of(), "sum($meta[\"rank\"])", "count($meta[\"rank\"])"))
+        .containsExactly("4.5 6");
+    assertThat(
+            query(
+                Map.of("collectionName", "mixed", "filter", "", "limit", 2),
+                "orderByFields",
+                List.of("$meta[\"a,b\"]", "price:desc"),
+                "id"))
+        .containsExactly("k5", "k4");
   }
 
   @Test

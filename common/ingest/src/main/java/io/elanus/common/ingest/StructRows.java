@@ -18,7 +18,8 @@ public final class StructRows {
   /// Returns `struct` for a column name `struct[member]`, or null for any other name.
   public static @Nullable String structOf(String column) {
     int bracket = column.indexOf('[');
-    return bracket < 0 ? null : column.substring(0, bracket);
+    // The name of an aggregate can contain a JSON path, as `sum(meta["n"])` does.
+    return bracket < 0 || !column.endsWith("]") ? null : column.substring(0, bracket);
   }
 
   /// Returns `member` for a column name `struct[member]`.

@@ -1,6 +1,8 @@
 package io.elanus.engine.expr.json;
 
 import io.elanus.base.work.WorkScope;
+import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -81,12 +83,35 @@ final class CanonicalJson {
     if (JsonPredicates.isLong(parser, token)) {
       return Long.toString(parser.getLongValue());
     }
+    if (token == JsonToken.VALUE_NUMBER_INT && roundingError(parser).signum() != 0) {
+      return parser.getBigIntegerValue().toString();
+    }
     return token.isNumeric() ? number(parser.getDoubleValue()) : parser.getString();
   }
 
+  /// Returns by how much the current integer exceeds the nearest double, or 0 if that is infinite.
+  static BigInteger roundingError(JsonParser parser) {
+    BigInteger integer = parser.getBigIntegerValue();
+    double nearest = integer.doubleValue();
+    return Double.isFinite(nearest)
+        ? integer.subtract(new BigDecimal(nearest).toBigInteger())
+        : BigInteger.ZERO;
+  }
+
+  /// Returns a string literal. It escapes unpaired surrogates, which UTF-8 cannot encode.
   static String quote(String text) {
-    StringBuilder out = new StringBuilder(text.length() + 2).append('"');
-    JsonStringEncoder.getInstance().quoteAsString(text, out);
+    StringBuilder escaped = new StringBuilder(text.length());
+    JsonStringEncoder.getInstance().quoteAsString(text, escaped);
+    StringBuilder out = new StringBuilder(escaped.length() + 2).append('"');
+    for (int i = 0; i < escaped.length(); ) {
+      int c = escaped.codePointAt(i);
+      if (Character.getType(c) == Character.SURROGATE) {
+        out.append("\\u").append(Integer.toHexString(c));
+      } else {
+        out.appendCodePoint(c);
+      }
+      i += Character.charCount(c);
+    }
     return out.append('"').toString();
   }
 

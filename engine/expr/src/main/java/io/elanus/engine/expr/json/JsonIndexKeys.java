@@ -148,9 +148,10 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
   }
 
   /// Encodes a string as UTF-8, preserving unpaired surrogates as three-byte sequences (WTF-8).
-  private static byte[] textKey(String text) {
+  static byte[] textKey(String text) {
     byte[] plain = text.getBytes(StandardCharsets.UTF_8);
-    if (text.codePoints().noneMatch(c -> c >= Character.MIN_SURROGATE && c <= 0xdfff)) {
+    // The encoder replaces an unpaired surrogate with a question mark, so decoding reveals it.
+    if (text.equals(new String(plain, StandardCharsets.UTF_8))) {
       return plain;
     }
     ByteArrayOutputStream out = new ByteArrayOutputStream();

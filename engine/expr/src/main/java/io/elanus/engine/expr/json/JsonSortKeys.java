@@ -8,6 +8,7 @@ import io.elanus.base.reduce.Reduction;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.index.SortableKeys;
+import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.SequencedMap;
@@ -16,14 +17,14 @@ import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
 /// Encodes the values at a JSON path as bytes by which rows can be sorted and grouped. The order is
-/// false, true, numbers, strings. Values that a filter finds equal, such as 1 and 1.0, have the
-/// same key. A missing value and JSON's null have none.
+/// false, true, numbers, strings. Equal values, such as 1 and 1.0, have the same key. A missing
+/// value and JSON's null have none.
 ///
 /// A key is a byte for the kind of value, followed by:
 ///
 /// - for a number, the nearest double as an index key, and then in two bytes by how much an integer
-///   differs from that;
-/// - for a string, its UTF-8;
+///   differs from that. An integer beyond 64 bits that does differ is followed by its digits;
+/// - for a string, its UTF-8. One with an unpaired surrogate is followed by 0xff and its literal;
 /// - for an array or object, its [CanonicalJson].
 ///
 /// The static methods are thread-safe.
@@ -33,6 +34,11 @@ public final class JsonSortKeys implements JsonPathReader.ValuePredicate {
   private static final byte NUMBER = 2;
   private static final byte STRING = 3;
   private static final byte CONTAINER = 4;
+
+  private static final int NUMBER_KEY_BYTES = 1 + Long.BYTES + Short.BYTES;
+
+  /// Occurs in no UTF-8.
+  private static final byte LITERAL_MARK = (byte) 0xff;
 
   private final Reduction.Encoding encoding;
   private final ColumnBuilder out;
@@ -80,10 +86,26 @@ public final class JsonSortKeys implements JsonPathReader.ValuePredicate {
     return switch (key[0]) {
       case FALSE -> "false";
       case TRUE -> "true";
-      case NUMBER -> numberOf(ByteBuffer.wrap(key, 1, key.length - 1));
-      case STRING -> CanonicalJson.quote(new String(key, 1, key.length - 1, UTF_8));
-      default -> new String(key, 1, key.length - 1, UTF_8);
+      case NUMBER ->
+          key.length > NUMBER_KEY_BYTES
+              ? textFrom(key, NUMBER_KEY_BYTES)
+              : numberOf(ByteBuffer.wrap(key, 1, key.length - 1));
+      case STRING -> stringOf(key);
+      default -> textFrom(key, 1);
     };
+  }
+
+  private static String textFrom(byte[] key, int offset) {
+    return new String(key, offset, key.length - offset, UTF_8);
+  }
+
+  private static String stringOf(byte[] key) {
+    for (int i = 1; i < key.length; i++) {
+      if (key[i] == LITERAL_MARK) {
+        return textFrom(key, i + 1);
+      }
+    }
+    return CanonicalJson.quote(textFrom(key, 1));
   }
 
   private static String numberOf(ByteBuffer key) {
@@ -110,36 +132,56 @@ public final class JsonSortKeys implements JsonPathReader.ValuePredicate {
   public boolean test(JsonParser parser, JsonToken token) {
     if (JsonPredicates.isLong(parser, token)) {
       long integer = parser.getLongValue();
-      addNumber((double) integer, (int) (integer - wrap((double) integer)));
+      addNumber((double) integer, (int) (integer - wrap((double) integer)), /* digits= */ "");
+    } else if (token == JsonToken.VALUE_NUMBER_INT) {
+      BigInteger integer = parser.getBigIntegerValue();
+      int difference =
+          Math.clamp(
+              (long) CanonicalJson.roundingError(parser).doubleValue(),
+              Short.MIN_VALUE,
+              Short.MAX_VALUE);
+      addNumber(integer.doubleValue(), difference, difference == 0 ? "" : integer.toString());
     } else if (token.isNumeric()) {
-      addNumber(parser.getDoubleValue(), /* difference= */ 0);
+      addNumber(parser.getDoubleValue(), /* difference= */ 0, /* digits= */ "");
     } else if (encoding == Reduction.Encoding.NUMBER) {
       return false;
     } else if (JsonPredicates.isBool(token)) {
       out.addBytes(new byte[] {token == JsonToken.VALUE_TRUE ? TRUE : FALSE});
     } else if (token == JsonToken.VALUE_STRING) {
-      addText(STRING, parser.getString());
+      addString(parser.getString());
     } else if (token.isStructStart() && encoding == Reduction.Encoding.GROUP_KEY) {
-      addText(CONTAINER, CanonicalJson.of(parser, token));
+      out.addString((char) CONTAINER + CanonicalJson.of(parser, token));
     } else {
       return false;
     }
     return true;
   }
 
-  private void addNumber(double nearest, int difference) {
+  private void addNumber(double nearest, int difference, String digits) {
     if (encoding == Reduction.Encoding.NUMBER) {
       out.addDouble(nearest);
       return;
     }
-    ByteBuffer key = ByteBuffer.allocate(1 + Long.BYTES + Short.BYTES);
+    ByteBuffer key = ByteBuffer.allocate(NUMBER_KEY_BYTES + digits.length());
     key.put(NUMBER)
         .put(SortableKeys.ofReal(nearest))
-        .putShort((short) (difference ^ Short.MIN_VALUE));
+        .putShort((short) (difference ^ Short.MIN_VALUE))
+        .put(digits.getBytes(UTF_8));
     out.addBytes(key.array());
   }
 
-  private void addText(byte kind, String text) {
-    out.addString((char) kind + text);
+  private void addString(String text) {
+    byte[] key = SubcolumnWriter.encode((char) STRING + text);
+    if (key == null) {
+      byte[] sorted = JsonIndexKeys.textKey((char) STRING + text);
+      byte[] literal = CanonicalJson.quote(text).getBytes(UTF_8);
+      key =
+          ByteBuffer.allocate(sorted.length + 1 + literal.length)
+              .put(sorted)
+              .put(LITERAL_MARK)
+              .put(literal)
+              .array();
+    }
+    out.addBytes(key);
   }
 }

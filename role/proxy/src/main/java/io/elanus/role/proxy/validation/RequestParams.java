@@ -2,9 +2,10 @@ package io.elanus.role.proxy.validation;
 
 import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Reads typed values from string parameters such as `search_params` and `query_params`.
@@ -15,7 +16,6 @@ public final class RequestParams {
   /// Whether a read skips growing segments.
   public static final String IGNORE_GROWING = "ignore_growing";
 
-  private static final Pattern COMMA = Pattern.compile(",");
   private static final int MAX_LIST_ELEMENTS = 1024;
 
   private RequestParams() {}
@@ -97,7 +97,8 @@ public final class RequestParams {
   }
 
   /// Returns the distinct, non-blank elements of a comma-separated list, without surrounding
-  /// whitespace. Reads do work for each element and row, so the list is bounded.
+  /// whitespace. A comma within quotes, as in a JSON path, separates nothing. Reads do work for
+  /// each element and row, so the list is bounded.
   ///
   /// @throws DbException PARAMETER_INVALID if there are more than 1,024
   public static List<String> getList(Map<String, String> params, String key) {
@@ -105,17 +106,34 @@ public final class RequestParams {
     if (text.isEmpty()) {
       return List.of();
     }
-    List<String> elements =
-        COMMA
-            .splitAsStream(text)
-            .map(String::strip)
-            .filter(element -> !element.isEmpty())
-            .distinct()
-            .limit(MAX_LIST_ELEMENTS + 1)
-            .toList();
+    Set<String> elements = new LinkedHashSet<>();
+    for (int from = 0; from < text.length() && elements.size() <= MAX_LIST_ELEMENTS; ) {
+      int to = endOfElement(text, from);
+      String element = text.substring(from, to).strip();
+      if (!element.isEmpty()) {
+        elements.add(element);
+      }
+      from = to + 1;
+    }
     if (elements.size() > MAX_LIST_ELEMENTS) {
       throw DbException.invalid(key + " can have at most " + MAX_LIST_ELEMENTS + " elements");
     }
-    return elements;
+    return List.copyOf(elements);
+  }
+
+  private static int endOfElement(String list, int from) {
+    char quote = 0;
+    int at = from;
+    while (at < list.length() && (quote != 0 || list.charAt(at) != ',')) {
+      char c = list.charAt(at++);
+      if (quote == 0) {
+        quote = c == '"' || c == '\'' ? c : 0;
+      } else if (c == quote) {
+        quote = 0;
+      } else if (c == '\\') {
+        at++;
+      }
+    }
+    return Math.min(at, list.length());
   }
 }
