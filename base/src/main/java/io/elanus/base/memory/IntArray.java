@@ -46,23 +46,35 @@ public record IntArray(MemorySegment memory) {
     for (int i = 0; i < length; i++) {
       order.set(i, i);
     }
-    order.mergeSort(0, length, allocate(workspace, length / 2), comparator, workspace);
+    IntArray buffer = allocate(workspace, length / 2);
+    // Not recursive, because C2 would inline the recursion and spend seconds on the result.
+    for (int level = Integer.SIZE - Integer.numberOfLeadingZeros(length); level > 0; level--) {
+      int from = 0;
+      for (long run = 0; run < 1L << level; run += 2) {
+        int middle = (int) (((run + 1) * length) >> level);
+        int to = (int) (((run + 2) * length) >> level);
+        if (from < middle
+            && middle < to
+            && comparator.applyAsInt(order.get(middle - 1), order.get(middle)) > 0) {
+          order.merge(from, middle, to, buffer, comparator, workspace);
+        }
+        from = to;
+      }
+    }
     return order;
   }
 
-  /// Sorts the elements `[from, to)`; `buffer` holds a copy of the left half during a merge.
-  private void mergeSort(
-      int from, int to, IntArray buffer, IntBinaryOperator comparator, Workspace workspace) {
-    int half = (to - from) / 2;
-    if (half == 0) {
-      return;
-    }
-    int right = from + half;
-    mergeSort(from, right, buffer, comparator, workspace);
-    mergeSort(right, to, buffer, comparator, workspace);
-    if (comparator.applyAsInt(get(right - 1), get(right)) <= 0) {
-      return;
-    }
+  /// Merges the sorted runs `[from, middle)` and `[middle, to)`; `buffer` holds a copy of the
+  /// first.
+  private void merge(
+      int from,
+      int middle,
+      int to,
+      IntArray buffer,
+      IntBinaryOperator comparator,
+      Workspace workspace) {
+    int half = middle - from;
+    int right = middle;
     MemorySegment.copy(memory, 4L * from, buffer.memory, 0, 4L * half);
     int left = 0;
     int out = from;

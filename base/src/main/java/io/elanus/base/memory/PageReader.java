@@ -181,7 +181,7 @@ final class PageReader {
     return count;
   }
 
-  private boolean isWarm() {
+  boolean isWarm() {
     return hits >= WARM_HITS;
   }
 

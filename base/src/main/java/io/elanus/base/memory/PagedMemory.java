@@ -97,6 +97,12 @@ public final class PagedMemory {
     return unretained != null;
   }
 
+  /// Returns whether scattered reads are likely to find their pages in memory, judging by the
+  /// recent ones.
+  public boolean isWarm() {
+    return !isRemote() && (reader == null || reader.isWarm());
+  }
+
   /// Returns whether loading a range would start a request to a remote store.
   public boolean needsFetch(long offset, long length) {
     RemoteReader source = unretained;

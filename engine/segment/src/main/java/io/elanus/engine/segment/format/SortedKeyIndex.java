@@ -77,8 +77,20 @@ public abstract sealed class SortedKeyIndex {
   /// which can differ after a compaction.
   public boolean isInTimestampOrder(IntToLongFunction rowTs) {
     // Most segments are in timestamp order as a whole, which needs no key comparisons.
-    return IntStream.range(1, size).allMatch(row -> compareTs(rowTs, row - 1, row) <= 0)
+    return isAscending(rowTs)
         || IntStream.range(1, size).allMatch(at -> compareVersions(rowTs, at - 1, at) <= 0);
+  }
+
+  private boolean isAscending(IntToLongFunction rowTs) {
+    long previous = 0;
+    for (int row = 0; row < size; row++) {
+      long ts = rowTs.applyAsLong(row);
+      if (Long.compareUnsigned(previous, ts) > 0) {
+        return false;
+      }
+      previous = ts;
+    }
+    return true;
   }
 
   /// Returns a copy in which the rows of each key are in timestamp order.

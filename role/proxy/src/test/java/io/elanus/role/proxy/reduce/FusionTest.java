@@ -278,6 +278,22 @@ class FusionTest {
   }
 
   @Test
+  void trimmingKeepsTextOfWantedMembers() {
+    ColumnBuilder rows = new ColumnBuilder(DataType.JSON, /* dim= */ 0, 4);
+    rows.addString(" {\n\"x\" : \"é,\\\"}\" ,\t\"\\u0061\" : 1.50e2\r\n, \"c\":{\"a\":[1, {}]} } ");
+    rows.addString("{\"c\":\"ü, \",\"b\":{\"a\":1},\"a\":-0}");
+    rows.addString("{\"a\":123456789012345678901234567890,\"b\":true}");
+    rows.addString("{\"b\":\"a\"}");
+
+    var trimmed = DynamicKeys.trim(rows.build(), Set.of("a", "c"));
+
+    assertThat(trimmed.stringAt(0)).isEqualTo("{\"\\u0061\" : 1.50e2,\"c\":{\"a\":[1, {}]}}");
+    assertThat(trimmed.stringAt(1)).isEqualTo("{\"c\":\"ü, \",\"a\":-0}");
+    assertThat(trimmed.stringAt(2)).isEqualTo("{\"a\":123456789012345678901234567890}");
+    assertThat(trimmed.stringAt(3)).isEqualTo("{}");
+  }
+
+  @Test
   void trimsAndMergesDynamicKeys() {
     ColumnBuilder rows = new ColumnBuilder(DataType.JSON, /* dim= */ 0, 2);
     rows.addString("{\"a\":1,\"b\":[2],\"c\":null}");

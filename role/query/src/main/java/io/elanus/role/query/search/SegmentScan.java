@@ -8,6 +8,7 @@ import io.elanus.base.work.WorkScope;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.Selection;
+import io.elanus.engine.segment.format.HashedKeys;
 import io.elanus.engine.segment.reduce.SegmentMatches;
 import io.elanus.role.query.reduce.MergedRows;
 import io.elanus.role.query.reduce.SortedRows;
@@ -25,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 public final class SegmentScan implements SegmentWork {
   /// Below this number of rows, extra threads cost more than they save.
   private static final long MIN_PARALLEL_ROWS = 20_000;
+
+  /// The same for the lookups of primary keys, which are the keys times the segments.
+  private static final long MIN_PARALLEL_LOOKUPS = 256;
 
   /// A unit with more matches defers collecting them to [#merge], which can wait for memory.
   private static final int MAX_ROWS_IN_UNIT = 16_384;
@@ -71,7 +75,10 @@ public final class SegmentScan implements SegmentWork {
 
   @Override
   public int maxExtraThreads() {
-    if (targets.size() < 2) {
+    HashedKeys lookup = filter == null ? null : filter.lookup();
+    if (targets.size() < 2
+        || (lookup != null
+            && (long) lookup.keys().size() * targets.size() < MIN_PARALLEL_LOOKUPS)) {
       return 0;
     }
     long rows = 0;

@@ -2,6 +2,7 @@ package io.elanus.engine.index.vector.cluster;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.work.WorkScope;
+import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.dense.ExactScan;
@@ -128,6 +129,23 @@ final class Candidates {
       rescore(queries.out(0).k());
       nextRescore = (int) Math.min(MAX_QUEUED, 3L * nextRescore);
     }
+  }
+
+  /// Scores `rows` at once. Their ids start at `firstId`.
+  void scoreAll(RowSet rows, int firstId) {
+    long[] words = rows.words();
+    int count = 0;
+    for (int w = 0; w < words.length; w++) {
+      for (long bits = words[w]; bits != 0; bits &= bits - 1) {
+        batch[count++] = firstId + w * Long.SIZE + Long.numberOfTrailingZeros(bits);
+        if (count == MAX_BATCH) {
+          forEachPart(count, this::score);
+          count = 0;
+        }
+      }
+    }
+    forEachPart(count, this::score);
+    updateFloor();
   }
 
   /// Rescores candidates until no other can enter the result, and empties the queue.

@@ -108,8 +108,10 @@ final class Centroids {
   /// Stores the rounded centroid in `point`.
   void copyPoint(int list, float[] point) {
     float scale = get(list, SCALE);
+    byte[] rounded =
+        points.asSlice((long) list * point.length, point.length).toArray(ValueLayout.JAVA_BYTE);
     for (int i = 0; i < point.length; i++) {
-      point[i] = points.get(ValueLayout.JAVA_BYTE, (long) list * point.length + i) * scale;
+      point[i] = rounded[i] * scale;
     }
   }
 

@@ -138,6 +138,10 @@ public final class ClusteredSearcher implements AutoCloseable {
       scratch.point = NativeMemory.allocate(pointBytes);
     }
     long accepted = 0;
+    for (Part part : parts) {
+      accepted += part.filter() == null ? part.index().rows() : part.filter().cardinality();
+    }
+    acceptsFew = accepted <= MAX_FEW_ROWS;
     List<VectorRows> rows = new ArrayList<>(parts.size());
     for (int i = 0; i < scanners.length; i++) {
       WorkScope.checkCancelled();
@@ -147,14 +151,16 @@ public final class ClusteredSearcher implements AutoCloseable {
       }
       scanners[i] =
           new ListScanner(
-              parts.get(i), firstIds[i], firstLists[i], scratch.queries.get(i), scratch.point);
+              parts.get(i),
+              firstIds[i],
+              firstLists[i],
+              scratch.queries.get(i),
+              scratch.point,
+              acceptsFew);
       firstIds[i + 1] = Math.addExact(firstIds[i], index.rows());
       firstLists[i + 1] = firstLists[i] + index.centroids().count();
       rows.add(index.vectorRows());
-      RowSet filter = parts.get(i).filter();
-      accepted += filter == null ? index.rows() : filter.cardinality();
     }
-    acceptsFew = accepted <= MAX_FEW_ROWS;
     isSelective = acceptsFew && accepted < firstIds[scanners.length];
     isSmall = acceptsFew || firstIds[scanners.length] <= MAX_SMALL_ROWS;
     scratch.candidates.setParts(rows, firstIds);

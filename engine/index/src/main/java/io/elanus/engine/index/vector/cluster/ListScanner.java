@@ -24,6 +24,10 @@ final class ListScanner {
   /// for the few rows whose bounds are competitive.
   private static final int SELECTIVE_RATIO = 8;
 
+  /// The codes of a group take as much memory as one float32 row, and longer to process. If a
+  /// filter accepts at most one in this many rows, it is therefore cheaper to score them all.
+  private static final int SPARSE_RATIO = GROUP / 2;
+
   /// Under IP, the best rows of a list exceed its centroid by about this many times the product of
   /// the radius and the length of the query.
   private static final float IP_OPTIMISM = 0.3f;
@@ -49,6 +53,9 @@ final class ListScanner {
   private final long rowIds;
   private final @Nullable RowSet filter;
 
+  /// The filter if its rows are scored without the lists, and otherwise null.
+  private final @Nullable RowSet scoredRows;
+
   /// The ids of the index's first row and first list among those of all scanners.
   private final int firstId;
 
@@ -69,12 +76,17 @@ final class ListScanner {
   /// The largest projection of the query's point on the direction of a scored centroid.
   private float bestProjection;
 
+  /// Creates a scanner.
+  ///
+  /// @param acceptsFew whether the filters of all parts together accept so few rows that a search
+  ///   considers every one of them
   ListScanner(
       ClusteredSearcher.Part part,
       int firstId,
       int firstList,
       RaBitQQuery query,
-      MemorySegment point) {
+      MemorySegment point,
+      boolean acceptsFew) {
     index = part.index();
     centroids = index.centroids();
     codes = NativeMemory.addressOf(index.codes().unverified());
@@ -86,7 +98,14 @@ final class ListScanner {
     this.firstList = firstList;
     this.query = query;
     this.point = point;
-    acceptedLanes = isSelective(index, filter) ? lanesOf(index, filter) : null;
+    // On a disk or in an object store, the codes save most reads of the vectors.
+    boolean isScored =
+        acceptsFew
+            && filter != null
+            && filter.cardinality() <= index.rows() / SPARSE_RATIO
+            && index.vectorRows().isWarm();
+    scoredRows = isScored ? filter : null;
+    acceptedLanes = !isScored && isSelective(index, filter) ? lanesOf(index, filter) : null;
     rowsBefore = acceptedLanes == null ? index.rowsBefore() : countAccepted(acceptedLanes);
   }
 
@@ -137,6 +156,10 @@ final class ListScanner {
   /// their queue, or else all lists to theirs. Both are numbered from the index's first list.
   void start(QueryBatch queries, Candidates candidates, ListQueue parents, ListQueue lists) {
     bestProjection = 0;
+    if (scoredRows != null) {
+      candidates.scoreAll(scoredRows, firstId);
+      return;
+    }
     if (!query.prepare(index.space(), rows(), queries.address(0), queries.factor(0))) {
       for (int row = 0; row < index.rows(); row++) {
         addUnbounded(row, candidates);

@@ -212,6 +212,11 @@ public final class VectorRows {
     return matrix;
   }
 
+  /// See [PagedMemory#isWarm].
+  public boolean isWarm() {
+    return memory.isWarm();
+  }
+
   /// Starts reading the first `count` rows in `ids` from the disk, in parallel and without waiting.
   /// [#scoreRows] reads its own rows in parallel, so this pays off before several calls of it.
   /// Nearly free while the rows are found in memory.
