@@ -6,6 +6,7 @@ import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
+import io.elanus.base.time.Deadline;
 import io.elanus.base.trace.Tracer;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.server.cluster.Role;
@@ -16,6 +17,7 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.NodeService.DescribeNode;
 import io.elanus.wire.service.NodeService.NodeReport;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -27,12 +29,19 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// A complete server in one process: the storage backends, all roles and the ports.
 ///
 /// Thread-safe.
 public final class StandaloneNode extends ServerNode {
   private static final long STARTUP_TIMEOUT_SECONDS = 600;
+  private static final Logger log = LoggerFactory.getLogger(StandaloneNode.class);
+
+  /// Leaves time to close the ports and the stores before Docker kills a server, after ten seconds.
+  private static final Duration STOP_FLUSH_TIMEOUT = Duration.ofSeconds(5);
+
   private static final String MODEL_FOLDER = "elanus.model.folder";
 
   /// The path of the data directory, or `memory`.
@@ -107,6 +116,9 @@ public final class StandaloneNode extends ServerNode {
         runtime.register(new StandaloneRoles(runtime.host(runtime::onFault), storage, settings));
     await(roles);
     startedRoles = roles;
+    if (directory != null) {
+      runtime.register(() -> prepareStop(roles)); // Runs after the ports have closed.
+    }
     NodeStatus status = new Status(roles.coordinator(), runtime, roles::walDamage);
     NodeReporter reporter =
         newReporter(status, List.of(Role.values()), () -> address() + ":" + port());
@@ -125,6 +137,21 @@ public final class StandaloneNode extends ServerNode {
             threads.clock()),
         status,
         roles.proxy().authenticator());
+  }
+
+  private void prepareStop(StandaloneRoles roles) throws ExecutionException {
+    if (!runtime.faults().isEmpty() || !runtime.storageMonitor().problems().isEmpty()) {
+      return;
+    }
+    try {
+      roles
+          .prepareStop(Deadline.after(runtime.threads().clock(), STOP_FLUSH_TIMEOUT))
+          .get(STOP_FLUSH_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (TimeoutException _) {
+      log.info("stopping with background work left, which continues after the next start");
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   private OpenStorageBackends openStorage(DataDirectory directory) throws StartupException {

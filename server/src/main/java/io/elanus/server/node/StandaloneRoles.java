@@ -4,7 +4,9 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.time.Deadline;
 import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.engine.segment.growing.GrowingRowStore;
@@ -31,6 +33,7 @@ import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.StreamingService;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -44,6 +47,9 @@ public final class StandaloneRoles implements AutoCloseable {
   /// The node id that all roles share. Additional QueryNodes get the following ids.
   static final NodeId NODE = new NodeId(1);
 
+  private static final Duration STOP_POLL_INTERVAL = Duration.ofMillis(50);
+
+  private final Threads threads;
   private final Coordinator coordinator;
   private final StreamingNode streaming;
   private final Delegators delegators;
@@ -59,7 +65,7 @@ public final class StandaloneRoles implements AutoCloseable {
 
   /// Creates the roles without starting them. The caller keeps ownership of `storage`.
   public StandaloneRoles(Host host, OpenStorageBackends storage, NodeSettings settings) {
-    Threads threads = host.threads();
+    threads = host.threads();
     LocalServiceRegistry<StreamingService> streamingRegistry = new LocalServiceRegistry<>();
     LocalServiceRegistry<DelegatorService> delegatorRegistry = new LocalServiceRegistry<>();
     LocalServiceRegistry<QueryNodeService> queryRegistry = new LocalServiceRegistry<>();
@@ -181,6 +187,26 @@ public final class StandaloneRoles implements AutoCloseable {
     CompletableFuture<Void> ready =
         coordinator.start().thenCompose(_ -> coordinator.whenChannelsReady());
     return CompletableFuture.anyOf(ready, walFailure).thenAccept(_ -> {});
+  }
+
+  /// Flushes what would take long to replay, and waits for the indexes of the new segments, so that
+  /// the next start has nothing to catch up on. Gives up at `deadline`, which loses no data.
+  CompletableFuture<?> prepareStop(Deadline deadline) {
+    return streaming
+        .flushBacklogs(deadline)
+        .thenCompose(hasFlushed ->
+            hasFlushed ? awaitBackgroundWork(deadline) : CompletableFuture.completedFuture(null));
+  }
+
+  private CompletableFuture<Void> awaitBackgroundWork(Deadline deadline) {
+    return coordinator
+        .pendingWork()
+        .thenCompose(work ->
+            work.isEmpty() || deadline.hasPassed(threads.clock())
+                ? CompletableFuture.completedFuture(null)
+                : Scheduler.on(threads, Runnable::run)
+                    .delay(STOP_POLL_INTERVAL)
+                    .thenCompose(_ -> awaitBackgroundWork(deadline)));
   }
 
   NodeActivity activity() {

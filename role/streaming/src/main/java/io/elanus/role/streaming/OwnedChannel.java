@@ -197,13 +197,13 @@ final class OwnedChannel {
   }
 
   /// Flushes what the channel has received so far, unless there is little to replay. The future
-  /// completes when that is done, or at `deadline`.
-  CompletableFuture<?> flushBacklog(Deadline deadline) {
+  /// completes when that is done, or at `deadline`, and tells whether the channel has flushed.
+  CompletableFuture<Boolean> flushBacklog(Deadline deadline) {
     return sequencer
         .replayBytes()
         .thenCompose(bytes ->
             bytes <= SMALL_REPLAY_BYTES && flusher.backlogObjects() <= SMALL_REPLAY_OBJECTS
-                ? CompletableFuture.completedFuture(true)
+                ? CompletableFuture.completedFuture(false)
                 : flushBefore(tail.end().next(), deadline));
   }
 

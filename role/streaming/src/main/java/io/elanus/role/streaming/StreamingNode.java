@@ -103,6 +103,15 @@ public final class StreamingNode implements StreamingService, WalTail, TailServi
     return problems;
   }
 
+  /// Flushes the channels whose replay would take long, as before a handover. The future tells
+  /// whether any of them has flushed by `deadline`.
+  public CompletableFuture<Boolean> flushBacklogs(Deadline deadline) {
+    List<CompletableFuture<Boolean>> flushes =
+        serving.values().stream().map(channel -> channel.flushBacklog(deadline)).toList();
+    return Futures.allOf(flushes)
+        .thenApply(_ -> flushes.stream().anyMatch(CompletableFuture::join));
+  }
+
   // ---- StreamingService
 
   @Override
