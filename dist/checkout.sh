@@ -68,7 +68,7 @@ needs_training() {
 # A failure is not fatal, and is not retried until the next build: the server only starts and warms up more slowly.
 train() {
   local log=$home/dist/target/training.log
-  say "training the JVM's startup cache (half a minute, or longer on a busy machine; log: $log)"
+  say "training the JVM's startup cache (under a minute, or longer on a busy machine; log: $log)"
   forward_signals
   ELANUS_BUILDING=1 "$home/bin/elanus" train </dev/null >"$log" 2>&1 &
   wait $! || {

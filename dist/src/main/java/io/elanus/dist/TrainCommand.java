@@ -14,8 +14,9 @@ import java.util.Map;
 ///
 /// Confined to the main thread.
 final class TrainCommand {
-  /// Enough for the JVM to compile a method that runs once per request, which takes 256 calls.
-  private static final int ROUNDS = 300;
+  /// Enough for the JVM to compile a method that runs once per request, which takes 32 calls in the
+  /// training run. More would be harmful: a server gives C2 the methods with 5,000 recorded calls.
+  private static final int ROUNDS = 48;
 
   private TrainCommand() {}
 

@@ -22,8 +22,31 @@ import java.util.stream.Stream;
 /// The cache therefore comes with a copy of the Vector API for the boot class path.
 public final class AotCache {
   private static final String VECTOR_MODULE = "jdk.incubator.vector";
+  private static final String KERNEL_PACKAGE = "io.elanus.engine.index.vector.kernel.";
   private static final String KERNEL_SCALING =
-      "-XX:CompileCommand=CompileThresholdScaling,io.elanus.engine.index.vector.kernel.*::*,";
+      "-XX:CompileCommand=CompileThresholdScaling," + KERNEL_PACKAGE;
+
+  /// The classes that use the Vector API. A compile command names each of them instead of a prefix,
+  /// because a compiler matches it against its whole queue before every compilation. Comparing
+  /// names took a sixth of the time of C1.
+  static final List<String> KERNELS =
+      List.of(
+          "SimdKernels",
+          "SimdArrayKernels",
+          "SimdNarrowKernels",
+          "SimdFastScanKernels",
+          "Simd128RaBitQKernels",
+          "Simd512RaBitQKernels");
+
+  /// The entry points of kernels that are too long to gain from inlining. C2 would compile them
+  /// again in each of their callers, for up to 0.2 s every time.
+  private static final List<String> LONG_KERNELS =
+      List.of(
+          "SimdKernels::score",
+          "SimdArrayKernels::*",
+          "SimdNarrowKernels::score",
+          "Simd128RaBitQKernels::estimate",
+          "Simd512RaBitQKernels::estimate");
 
   private final Installation installation;
   private final Path directory;
@@ -77,9 +100,11 @@ public final class AotCache {
           : List.of();
     }
     List<String> options = new ArrayList<>(sharedOptions());
-    // The SIMD kernels must not wait as long as other methods: they are many times slower until C2
-    // has compiled them.
-    options.add(KERNEL_SCALING + "0.05");
+    // The SIMD kernels must not wait as long as other methods: they are hundreds of times slower
+    // until C2 has compiled them.
+    for (String kernel : KERNELS) {
+      options.add(KERNEL_SCALING + kernel + "::*,0.002");
+    }
     options.addAll(List.of("-XX:AOTCache=" + cache, "-Xlog:aot*=off,cds*=off"));
     return options;
   }
@@ -100,26 +125,35 @@ public final class AotCache {
 
   /// Returns the options of both the training run and the servers.
   private List<String> sharedOptions() {
-    return List.of(
-        "-Xbootclasspath/a:" + vectorApi,
-        "@" + exports,
-        // The training run extracts RocksDB's library there, so it is as current as the cache.
-        "-Delanus.native=" + directory.resolve("native"),
-        // The JVM turns these on by itself only if the Vector API is a module.
-        "-XX:+UnlockExperimentalVMOptions",
-        "-XX:+EnableVectorSupport",
-        "-XX:+EnableVectorReboxing",
-        "-XX:+EnableVectorAggressiveReboxing",
-        // Without relocation, most of the cache stays in the page cache, not in anonymous memory.
-        "-XX:+UnlockDiagnosticVMOptions",
-        "-XX:ArchiveRelocationMode=0",
-        // Trained methods run as C1 code without profiling for their first 20,000 calls or 260,000
-        // loop iterations.
-        "-XX:Tier2ProfileDelayFactor=100",
-        "-XX:TieredOldPercentage=10000",
-        "-XX:Tier2InvokeNotifyFreqLog=13",
-        "-XX:Tier2BackedgeNotifyFreqLog=18",
-        "-XX:CompileCommand=quiet");
+    List<String> options =
+        new ArrayList<>(
+            List.of(
+                "-Xbootclasspath/a:" + vectorApi,
+                "@" + exports,
+                // The training run extracts RocksDB's library there, so it is as current as the
+                // cache.
+                "-Delanus.native=" + directory.resolve("native"),
+                // The JVM turns these on by itself only if the Vector API is a module.
+                "-XX:+UnlockExperimentalVMOptions",
+                "-XX:+EnableVectorSupport",
+                "-XX:+EnableVectorReboxing",
+                "-XX:+EnableVectorAggressiveReboxing",
+                // Without relocation, most of the cache stays in the page cache, not in anonymous
+                // memory.
+                "-XX:+UnlockDiagnosticVMOptions",
+                "-XX:ArchiveRelocationMode=0",
+                // Trained methods run as C1 code without profiling for their first 33,000 calls or
+                // 260,000
+                // loop iterations.
+                "-XX:Tier2ProfileDelayFactor=100",
+                "-XX:TieredOldPercentage=10000",
+                "-XX:Tier2InvokeNotifyFreqLog=15",
+                "-XX:Tier2BackedgeNotifyFreqLog=18",
+                "-XX:CompileCommand=quiet"));
+    for (String method : LONG_KERNELS) {
+      options.add("-XX:CompileCommand=dontinline," + KERNEL_PACKAGE + method);
+    }
+    return options;
   }
 
   /// The JVM checks the cache itself, but not the copy of the Vector API.
@@ -162,6 +196,9 @@ public final class AotCache {
         "-XX:AOTMode=record",
         // Keeps the result independent of how fast the compilers are.
         "-Xbatch",
+        // A few rounds of requests suffice to record that their methods deserve compilation.
+        "-XX:Tier0InvokeNotifyFreqLog=5",
+        "-XX:Tier3InvocationThreshold=32",
         // A method that reaches C2 here is compiled by C2 soon after its first use in every server,
         // so only the kernels and the hottest loops may.
         "-XX:Tier3InvokeNotifyFreqLog=19",
@@ -169,7 +206,7 @@ public final class AotCache {
         "-XX:Tier4MinInvocationThreshold=1000000",
         "-XX:Tier4CompileThreshold=1000000",
         "-XX:Tier4BackEdgeThreshold=1000000",
-        KERNEL_SCALING + "0.001",
+        KERNEL_SCALING + "*::*,0.001",
         "io.elanus.dist.Main",
         "train");
     // Cached adapters are machine code for this processor, and the cache may be copied to another.

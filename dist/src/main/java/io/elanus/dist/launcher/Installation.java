@@ -20,6 +20,8 @@ record Installation(Path jdk, Path directory) {
           "-XX:+UseCompactObjectHeaders",
           "-Xms32m",
           "-XX:+ExitOnOutOfMemoryError",
+          // Otherwise a start generates a class for most constructors that it calls by reflection.
+          "-Djdk.reflect.useNativeAccessorOnly=true",
           "-Dio.netty.allocator.numDirectArenas=2",
           "-Dio.netty.allocator.numHeapArenas=1",
           "-Dio.netty.jfr.enabled=false",

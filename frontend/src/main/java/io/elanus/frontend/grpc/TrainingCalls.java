@@ -14,6 +14,7 @@ import io.elanus.wire.proto.milvus.HasCollectionRequest;
 import io.elanus.wire.proto.milvus.LoadCollectionRequest;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc.MilvusServiceBlockingStub;
+import io.elanus.wire.proto.milvus.QuerySegmentInfo;
 import io.elanus.wire.proto.milvus.ShowCollectionsRequest;
 import io.grpc.Channel;
 import java.util.concurrent.TimeUnit;
@@ -29,9 +30,9 @@ public final class TrainingCalls {
   private static final String NAME = TrainingRequests.COLLECTION;
 
   /// The rows of the first insert: enough for a bulk request and for an index to be built.
-  private static final int BULK_ROWS = 1200;
+  private static final int BULK_ROWS = 2000;
 
-  private static final int ROWS_PER_INSERT = 2;
+  private static final int ROWS_PER_INSERT = TrainingRequests.ROWS_PER_DOCUMENT;
   private static final int TIMEOUT_SECONDS = 120;
   private static final int POLL_INTERVAL_MS = 20;
 
@@ -45,19 +46,25 @@ public final class TrainingCalls {
   }
 
   /// Creates the collection, then writes and reads it `rounds` times while its rows are in a
-  /// growing segment, and reads it as often once they are sealed.
+  /// growing segment, and as often once some of them are sealed.
   public void fillAndSearch(int rounds) {
     create();
     for (int round = 0; round < rounds; round++) {
       check(milvus.insert(requests.insert(ROWS_PER_INSERT)).getStatus());
       read(round);
     }
-    check(milvus.insert(requests.insert(BULK_ROWS)).getStatus());
     check(milvus.upsert(requests.upsert(ROWS_PER_INSERT)).getStatus());
-    check(milvus.delete(requests.delete()).getStatus());
-    check(milvus.flush(FlushRequest.newBuilder().addCollectionNames(NAME).build()).getStatus());
-    await("the handoff", this::hasSealedSegment);
+    check(milvus.delete(requests.delete("id in [3]")).getStatus());
+    // Two segments, because they are searched jointly.
+    for (int segment = 0; segment < 2; segment++) {
+      check(milvus.insert(requests.insert(BULK_ROWS)).getStatus());
+      check(milvus.flush(FlushRequest.newBuilder().addCollectionNames(NAME).build()).getStatus());
+    }
+    await("the handoff", () -> sealedRows() >= 2 * BULK_ROWS);
+    check(milvus.insert(requests.insert(BULK_ROWS)).getStatus());
     for (int round = 0; round < rounds; round++) {
+      check(milvus.delete(requests.delete("document == \"d" + 37 * round + "\"")).getStatus());
+      check(milvus.insert(requests.insert(ROWS_PER_INSERT)).getStatus());
       read(round);
     }
   }
@@ -92,12 +99,15 @@ public final class TrainingCalls {
             .getStatus());
   }
 
-  /// Searches, and in some rounds adds a filter or a query.
+  /// Searches all rows and those of one tenant, and gets a row. Some rounds add other filters.
   private void read(int round) {
     ConsistencyLevel level = round % 2 == 0 ? ConsistencyLevel.Strong : ConsistencyLevel.Bounded;
     check(milvus.search(requests.search(level, round % 4 == 0 ? "id > 5" : "")).getStatus());
+    String tenant = "tenant == \"t" + round % TrainingRequests.TENANTS + "\"";
+    check(milvus.search(requests.search(ConsistencyLevel.Bounded, tenant)).getStatus());
+    check(milvus.query(requests.query("id in [" + 13 * round + "]", "text")).getStatus());
     if (round % 8 == 0) {
-      check(milvus.query(requests.query()).getStatus());
+      check(milvus.query(requests.query(tenant + " and page < 3", "*")).getStatus());
     }
   }
 
@@ -108,10 +118,12 @@ public final class TrainingCalls {
     return response.getProgress() == 100;
   }
 
-  private boolean hasSealedSegment() {
+  private long sealedRows() {
     GetQuerySegmentInfoRequest request =
         GetQuerySegmentInfoRequest.newBuilder().setCollectionName(NAME).build();
-    return milvus.getQuerySegmentInfo(request).getInfosCount() > 0;
+    return milvus.getQuerySegmentInfo(request).getInfosList().stream()
+        .mapToLong(QuerySegmentInfo::getNumRows)
+        .sum();
   }
 
   private static void await(String what, BooleanSupplier condition) {

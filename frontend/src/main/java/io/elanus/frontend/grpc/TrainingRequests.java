@@ -33,6 +33,9 @@ final class TrainingRequests {
   /// Not a multiple of a SIMD register, so that the kernels also process a remainder.
   private static final int DIM = 70;
 
+  static final int ROWS_PER_DOCUMENT = 2;
+  static final int TENANTS = 50;
+
   private final Rng rng = new Rng(1);
   private long nextKey;
 
@@ -100,13 +103,19 @@ final class TrainingRequests {
       dynamic
           .getScalarsBuilder()
           .getJsonDataBuilder()
-          .addData(ByteString.copyFromUtf8("{\"text\":\"document " + key + "\"}"));
+          .addData(ByteString.copyFromUtf8(metadata(key)));
     }
     return List.of(keys.build(), vectors.build(), dynamic.build());
   }
 
-  DeleteRequest delete() {
-    return DeleteRequest.newBuilder().setCollectionName(COLLECTION).setExpr("id in [3]").build();
+  private static String metadata(long key) {
+    long document = key / ROWS_PER_DOCUMENT;
+    return "{\"text\":\"%s\",\"document\":\"d%d\",\"tenant\":\"t%d\",\"page\":%d}"
+        .formatted(("passage " + key + ". ").repeat(8), document, document % TENANTS, key % 7);
+  }
+
+  DeleteRequest delete(String filter) {
+    return DeleteRequest.newBuilder().setCollectionName(COLLECTION).setExpr(filter).build();
   }
 
   SearchRequest search(ConsistencyLevel level, String filter) {
@@ -128,6 +137,7 @@ final class TrainingRequests {
         .setNq(1)
         .setConsistencyLevel(level)
         .addOutputFields("text")
+        .addOutputFields("document")
         .addSearchParams(pair("topk", "10"))
         .addSearchParams(pair("round_decimal", "-1"))
         .addSearchParams(pair("ignore_growing", "False"))
@@ -135,11 +145,11 @@ final class TrainingRequests {
         .build();
   }
 
-  QueryRequest query() {
+  QueryRequest query(String filter, String output) {
     return QueryRequest.newBuilder()
         .setCollectionName(COLLECTION)
-        .setExpr("id in [0, 1]")
-        .addOutputFields("*")
+        .setExpr(filter)
+        .addOutputFields(output)
         .setUseDefaultConsistency(true)
         .build();
   }

@@ -1,39 +1,26 @@
 package io.elanus.role.query.delegator;
 
-import io.elanus.base.column.Column;
-import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.loop.Tasks;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
-import io.elanus.base.random.Rng;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
-import io.elanus.engine.index.VectorIndexBuilder;
-import io.elanus.engine.index.vector.BuildContext;
-import io.elanus.engine.index.vector.BuildParams;
-import io.elanus.engine.index.vector.SearchParams;
-import io.elanus.engine.index.vector.TopK;
-import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.kernel.KernelExercise;
 import io.elanus.engine.index.vector.kernel.SimdSupport;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Searches a small random index in the background when the first collection with a metric is
+/// Runs the kernels of a search in the background when the first collection with a metric is
 /// loaded. The SIMD kernels are tens of times slower until the JIT compiler has compiled them,
 /// which the application's first searches would otherwise wait for.
 ///
 /// Thread-safe.
 final class KernelWarmer implements AutoCloseable {
-  private static final int ROWS = 512;
-
   /// Enough calls for the JVM to compile a kernel that runs once per search.
-  private static final int SIMD_SEARCHES = 300;
-
-  /// The scalar kernels need no warm-up, so these only load the classes of both kinds of search.
-  private static final int SCALAR_SEARCHES = 2;
+  private static final int ROUNDS = 300;
 
   /// Wider vectors take the same branches, given the same remainder.
   private static final int MAX_DIM = 768;
@@ -53,40 +40,21 @@ final class KernelWarmer implements AutoCloseable {
       MetricType metric = metrics.get(field.id());
       if (metric != null && field.type() == DataType.FLOAT_VECTOR && warmed.add(metric)) {
         int dim = Math.min(field.dim(), MAX_DIM + field.dim() % 32);
-        if (!Tasks.tryExecute(pool, () -> search(metric, dim))) {
+        if (!Tasks.tryExecute(pool, () -> warmUp(metric, dim))) {
           return; // The node is shutting down.
         }
       }
     }
   }
 
-  private void search(MetricType metric, int dim) {
-    Column vectors = randomVectors(dim);
-    VectorIndex index =
-        VectorIndexBuilder.build(
-            BuildParams.auto(), metric, vectors, BuildContext.singleThreaded(/* seed= */ 1));
-    TopK hits = new TopK();
-    int searches = SimdSupport.vectorBits() > 0 ? SIMD_SEARCHES : SCALAR_SEARCHES;
-    for (int i = 0; i < searches && !closed; i++) {
-      // The newest rows of a growing segment have no codes, and are scanned exactly.
-      VectorIndex searched = i % 16 == 0 ? index.exhaustive() : index;
-      searched.search(vectors, i, /* k= */ 10, SearchParams.DEFAULT, /* filter= */ null, hits);
+  private void warmUp(MetricType metric, int dim) {
+    if (SimdSupport.vectorBits() == 0) {
+      return; // The scalar kernels are fast enough before C2 has compiled them.
     }
-  }
-
-  /// Returns clusters of 16 rows, so that a search scores few rows, as it does in real data.
-  private static Column randomVectors(int dim) {
-    Rng rng = new Rng(1);
-    ColumnBuilder builder = new ColumnBuilder(DataType.FLOAT_VECTOR, dim, ROWS);
-    float[] vector = new float[dim];
-    for (int row = 0; row < ROWS; row++) {
-      for (int i = 0; i < dim; i++) {
-        float value = (float) rng.nextDouble() - 0.5f;
-        vector[i] = row % 16 == 0 ? value : vector[i] + value / 8;
-      }
-      builder.addFloatVector(vector, 0);
+    KernelExercise exercise = new KernelExercise(dim, metric == MetricType.L2);
+    for (int round = 0; round < ROUNDS && !closed; round++) {
+      exercise.run();
     }
-    return builder.build();
   }
 
   /// Stops the warm-up. Idempotent.
