@@ -17,6 +17,7 @@ import io.elanus.engine.expr.eval.NaiveEvaluator;
 import io.elanus.engine.expr.eval.RandomFilters;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.it.support.RestClient;
+import io.elanus.it.support.SelectiveFilterModel;
 import io.elanus.server.embedded.Elanus;
 import io.elanus.testkit.BackgroundWork;
 import io.elanus.testkit.Seeds;
@@ -57,6 +58,26 @@ class DifferentialIT {
   @Test
   void resultsMatchModelInEverySegmentState() {
     Seeds.forEach("differential", ROUNDS, this::run);
+  }
+
+  @Test
+  void selectiveFiltersMatchModelWithAutomaticIndexes() {
+    Seeds.forEach(
+        "selective",
+        /* rounds= */ 1,
+        rng -> {
+          Path data = directory.resolve(Long.toHexString(rng.nextLong()));
+          SelectiveFilterModel model = new SelectiveFilterModel(rng);
+          try (Elanus db = start(data);
+              RestClient rest = new RestClient(db.uri())) {
+            model.run(rest, background);
+          }
+          try (Elanus db = start(data);
+              RestClient rest = new RestClient(db.uri())) {
+            rest.awaitLoaded("selective");
+            model.compare(rest, "reopened");
+          }
+        });
   }
 
   private void run(Rng rng) {

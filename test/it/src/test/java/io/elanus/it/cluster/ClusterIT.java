@@ -2,7 +2,11 @@ package io.elanus.it.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elanus.base.random.Rng;
 import io.elanus.it.cluster.ProcessCluster.Member;
+import io.elanus.it.support.RestClient;
+import io.elanus.it.support.SelectiveFilterModel;
+import io.elanus.testkit.BackgroundWork;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
@@ -169,6 +173,15 @@ class ClusterIT {
     assertThat(info.path("channels"))
         .hasSize(4)
         .allMatch(channel -> channel.get("open").asBoolean());
+  }
+
+  @Test
+  void selectiveFiltersMatchModelOnSegmentsInS3() throws Exception {
+    BackgroundWork background = new BackgroundWork(awaitLeader().managementPort());
+    try (RestClient rest = new RestClient(baseUri.replace("/v2/vectordb/", ""))) {
+      new SelectiveFilterModel(new Rng(85)).run(rest, background);
+      rest.postOk("collections/drop", "{'collectionName':'selective'}");
+    }
   }
 
   @Test
