@@ -108,10 +108,11 @@
     <hardwood.version>1.1.0.Beta3</hardwood.version>
     <awssdk.version>2.59.1</awssdk.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
-    <!-- The web console's libraries. Preact's files are checked in; see decision 0017. -->
+    <!-- The web console's libraries. The files of Preact and umap-js are checked in; see decision 0017. -->
     <preact.version>10.29.8</preact.version>
     <htm.version>3.1.1</htm.version>
     <uplot.version>1.6.30</uplot.version>
+    <umap-js.version>1.4.0</umap-js.version>
     <jmh.version>1.37</jmh.version>
     <lint.flags>-Xlint:all,-processing,-serial,-classfile,-path</lint.flags>
     <test.jvm.flags>--add-modules jdk.incubator.vector -Djdk.incubator.vector.VECTOR_ACCESS_OOB_CHECK=0 -Delanus.checkedMemory=true -Delanus.full=${elanus.full} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseCompactObjectHeaders -XX:+UseSerialGC -Xms256m -Xmx1g -XX:TieredStopAtLevel=${test.jit.level} -XX:ReservedCodeCacheSize=240m</test.jvm.flags>

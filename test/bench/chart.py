@@ -6,16 +6,18 @@
 In chart.svg, each group of results is a row of panels, and each panel has its own linear scale that starts at zero.
 The curves have a logarithmic QPS axis.
 """
+import itertools
 import json
 import math
 from html import escape
 from pathlib import Path
 
 DIRECTORY = Path(__file__).resolve().parents[2] / "docs" / "benchmarks"
-MARGIN, PANEL_WIDTH, GROUP_HEIGHT = 24, 272, 158
+MARGIN, PANEL_WIDTH, GROUP_PADDING = 24, 272, 106
 LABEL_WIDTH, MAX_BAR_WIDTH, BAR_HEIGHT = 86, 116, 20
+BAR_PITCH = BAR_HEIGHT + 6
 TEXT, MUTED, BORDER = "#1f2328", "#59636e", "#d1d9e0"
-BAR_COLORS = ["#0969da", "#9aa4af"]
+BAR_COLORS = ["#0969da", "#9aa4af", "#9aa4af"]
 CURVE_COLORS = ["#0969da", "#bc4c00", "#1a7f37", "#8250df"]
 PLOT_WIDTH, PLOT_HEIGHT, AXIS_WIDTH, PLOT_TOP = 340, 230, 70, 84
 
@@ -38,7 +40,7 @@ def draw_panel(x, y, panel, systems):
     yield text(x, y, panel["title"], size=14)
     yield text(x, y + 18, f"{panel['unit']}, {panel['better']} is better", size=12, color=MUTED)
     for row, (system, value, color) in enumerate(zip(systems, values, BAR_COLORS)):
-        top, width = y + 30 + row * (BAR_HEIGHT + 6), round(MAX_BAR_WIDTH * value / max(values))
+        top, width = y + 30 + row * BAR_PITCH, max(1, round(MAX_BAR_WIDTH * value / max(values)))
         yield text(x, top + 15, system, size=12)
         yield f'<rect x="{x + LABEL_WIDTH}" y="{top}" width="{width}" height="{BAR_HEIGHT}" fill="{color}"/>'
         yield text(x + LABEL_WIDTH + width + 6, top + 15, f"{value:,}", weight="bold" if value == best else "normal")
@@ -47,11 +49,10 @@ def draw_panel(x, y, panel, systems):
 def draw_chart(results):
     groups = results["groups"]
     width = MARGIN + PANEL_WIDTH * max(len(group["panels"]) for group in groups)
-    height = GROUP_HEIGHT * len(groups)
-    yield from start_svg(width, height, results["title"])
-    for row, group in enumerate(groups):
-        top = row * GROUP_HEIGHT
-        if row > 0:
+    tops = list(itertools.accumulate((GROUP_PADDING + BAR_PITCH * len(group["systems"]) for group in groups), initial=0))
+    yield from start_svg(width, tops[-1], results["title"])
+    for group, top in zip(groups, tops):
+        if top > 0:
             yield f'<path d="M0 {top}H{width}" stroke="{BORDER}"/>'
         yield text(MARGIN, top + 32, f"{group['title']} ({group['date']})", size=15, weight="bold")
         for column, panel in enumerate(group["panels"]):

@@ -1,16 +1,18 @@
 """Drives the web console in headless Chromium. Requires playwright, pymilvus, and chromium and openssl on the PATH.
 
 Every test with a `page` fails on an error in the browser's console, an alert, or a request to another host. Set $SCREENSHOTS
-to a directory to keep a picture of each view.
+to a directory to keep pictures of each view.
 """
 import contextlib
 import csv
 import json
 import os
 import random
+import re
 import shutil
 import ssl
 import subprocess
+import sys
 import threading
 import time
 import urllib.parse
@@ -20,13 +22,15 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from playwright.sync_api import expect, sync_playwright
 
-from harness import LONG, CallFailed, rest
+from harness import ELANUS, LONG, ROOT, CallFailed, rest
 from harness.server import standalone
 
 HOSTILE = '"><img src=x onerror=alert(1)><script>alert(2)</script>${7*7}'
 LARGE_KEY = 2 ** 62 + 1
 FILMS = "films_and_series_catalog_2021"
-VIEWS = ["Overview", "Collections", "Search", "Jobs", "Cluster", "Broadcasts", "Channels", "REST API"]
+SAMPLE = "sample_dictionary"
+LAPTOP, PHONE = 1360, 390
+VIEWS = ["Collections", "Search", "Jobs", "REST API", "Overview", "Cluster", "Broadcasts", "Channels"]
 expect.set_options(timeout=60_000)
 
 
@@ -38,7 +42,7 @@ def browser():
 
 @pytest.fixture
 def page(browser):
-    context, problems = browser.new_context(viewport={"width": 1360, "height": 820}), []
+    context, problems = browser.new_context(viewport={"width": LAPTOP, "height": 820}), []
     page = context.new_page()
     page.set_default_timeout(60_000)
     page.on("console", lambda message: message.type in ("error", "warning") and problems.append(message.text))
@@ -51,8 +55,17 @@ def page(browser):
 
 
 def screenshot(page, name):
-    if directory := os.environ.get("SCREENSHOTS"):
-        page.screenshot(path=f"{directory}/{name}.png", full_page=True)
+    """Checks that the page is no wider than the screen of a laptop or a phone."""
+    original = page.viewport_size
+    for width in PHONE, LAPTOP:
+        page.set_viewport_size({**original, "width": width})
+        # Charts follow the size of their cards in a later frame.
+        while page.locator(".uplot").evaluate_all("plots => plots.some(plot => plot.clientWidth !== plot.parentElement.clientWidth)"):
+            page.evaluate("() => new Promise(requestAnimationFrame)")
+        if directory := os.environ.get("SCREENSHOTS"):
+            page.screenshot(path=f"{directory}/{name}-{width}.png", full_page=True)
+        assert page.evaluate("document.documentElement.scrollWidth") <= width
+    page.set_viewport_size(original)
 
 
 def populate(server):
@@ -104,14 +117,24 @@ def row(page, text):
     return page.get_by_role("row").filter(has_text=text).first
 
 
-def act(page, verb, **inputs):
-    """Opens the dialog of an action, confirms it, and returns it."""
-    page.get_by_role("button", name=verb, exact=True).first.click()
+def submit(page, verb, **inputs):
+    """Fills the open dialog, confirms it, and returns it."""
     dialog = page.get_by_role("dialog")
     for name, value in inputs.items():
-        dialog.locator(f"[name={name}]").fill(value)
+        element = dialog.locator(f"[name='{name}']")
+        element.select_option(value) if element.evaluate("each => each.tagName") == "SELECT" else element.fill(value)
     dialog.get_by_role("button", name=verb).click()
     return dialog
+
+
+def act(page, verb, **inputs):
+    """Opens the dialog of an action, confirms it, and returns it."""
+    press(page, verb)
+    return submit(page, verb, **inputs)
+
+
+def press(scope, name):
+    scope.get_by_role("button", name=name, exact=True).first.click()
 
 
 def send(page, route, body):
@@ -126,7 +149,23 @@ def send(page, route, body):
 
 def search(page, query):
     page.get_by_label("Query").fill(query)
-    page.get_by_role("button", name="Search").click()
+    press(page, "Search")
+
+
+def expect_map(page, label):
+    expect(page.locator(".map [role=img]")).to_have_attribute("aria-label", label)
+
+
+def hover_on_a_hit(page):
+    """Points at the center of the topmost ring, which has the color of the text, and returns the tooltip."""
+    x, y = page.locator(".map canvas").evaluate("""canvas => {
+        const {data} = canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height);
+        let pixel = 0;
+        while (pixel * 4 < data.length && !(data[pixel * 4 + 3] > 200 && Math.max(...data.slice(pixel * 4, pixel * 4 + 3)) < 60)) pixel++;
+        return [pixel % canvas.width + 2, Math.floor(pixel / canvas.width) + 7];
+    }""")
+    page.locator(".map .u-over").hover(position={"x": x, "y": y})
+    return page.get_by_role("tooltip")
 
 
 def load_state(server, name):
@@ -135,7 +174,7 @@ def load_state(server, name):
 
 def test_overview_shows_rates_resources_and_slow_reads(page, site):
     site.rest("entities/query", collectionName="birds", filter=f"text != '{HOSTILE}'")
-    visit(page, site)
+    visit(page, site, "overview")
     expect(row(page, HOSTILE)).to_contain_text("default.birds")
     expect(page.locator(".card", has_text="Memory budget").get_by_role("progressbar").first).to_be_visible()
     latency, deadline = page.locator(".stat", has_text="Read latency"), time.monotonic() + 60
@@ -149,6 +188,7 @@ def test_overview_shows_rates_resources_and_slow_reads(page, site):
 def test_collections_show_true_counts_rows_schema_indexes_and_segments(page, site):
     visit(page, site, "collections")
     expect(row(page, "birds").get_by_role("cell").nth(2)).to_have_text("31")
+    expect(row(page, "birds").get_by_role("cell").nth(3)).to_have_text(re.compile(r"[\d.]+ K?B"))
     screenshot(page, "collections")
     page.get_by_role("link", name="birds").click()
     expect(row(page, "sparrow 24")).to_be_visible()
@@ -170,19 +210,23 @@ def test_search_by_text_vector_and_row_shows_hits_and_steps(page, site):
     visit(page, site, f"search?name=birds&row={LARGE_KEY}")
     first_hit = page.locator(".hits li").first
     expect(first_hit).to_contain_text(str(LARGE_KEY))
-    expect(page.locator(".waterfall")).to_contain_text("rows passed")
+    expect(page.locator(".breakdown")).to_contain_text("Searching")
+    expect(page.locator(".steps")).to_be_hidden()
+    page.get_by_text("All steps").click()
+    expect(page.locator(".steps")).to_contain_text("rows passed")
     for field, mode, query, hit in ("vector", "vector", "7.1, 0", "sparrow 7"), ("words", "text", "kite", HOSTILE):
         page.get_by_label("Field").select_option(field)
         page.get_by_label("Search by").select_option(mode)
         page.get_by_label("Query").fill(query)
-        page.get_by_role("button", name="Search").click()
+        press(page, "Search")
         expect(first_hit).to_contain_text(hit)
+    page.get_by_text("All steps").click()
     for step in "count terms for BM25", "search shard":
-        expect(page.get_by_text(step)).to_have_count(1)
-    expect(page.locator(".waterfall")).not_to_contain_text("quantized")
+        expect(page.locator(".steps").get_by_text(step)).to_have_count(1)
+    expect(page.locator(".steps")).not_to_contain_text("quantized")
     screenshot(page, "search")
     page.get_by_label("Field").select_option("vector")
-    page.get_by_role("button", name="Search").click()
+    press(page, "Search")
     expect(page.get_by_role("alert")).to_contain_text("must be JSON")
 
 
@@ -250,7 +294,7 @@ def test_every_view_is_reachable_by_keyboard(page, site):
 def test_login_and_grants(page, site):
     if not site.token:
         page.goto(site.management_uri)
-        expect(page.get_by_role("heading", level=1)).to_have_text("Overview")
+        expect(page.get_by_role("heading", level=1)).to_have_text("Collections")
         return
     site.rest("users/create", userName="ann", password="sécret!")
     site.rest("roles/create", roleName="reader")
@@ -325,6 +369,195 @@ def test_actions_take_effect_only_when_confirmed(page, site):
     expect(row(page, "keep me")).to_be_visible()
 
 
+@pytest.fixture(scope="module")
+def java_with_sdk(tmp_path_factory):
+    """Returns the command that runs a source file with the Milvus SDK."""
+    directory = tmp_path_factory.mktemp("sdk")
+    versions = (ROOT / "pom.xml").read_text()
+    sdk, logging, plugin = (re.search(f"{name}>([^<]+)", versions)[1]
+                            for name in ("<milvus.sdk.version", "<slf4j.version", "dependency-plugin</artifactId><version"))
+    (directory / "pom.xml").write_text(f"""
+        <project><modelVersion>4.0.0</modelVersion><groupId>test</groupId><artifactId>sdk</artifactId><version>1</version><dependencies>
+          <dependency><groupId>io.milvus</groupId><artifactId>milvus-sdk-java</artifactId><version>{sdk}</version></dependency>
+          <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>{logging}</version></dependency>
+        </dependencies></project>""")
+    goal = f"org.apache.maven.plugins:maven-dependency-plugin:{plugin}:build-classpath"
+    subprocess.run([ROOT / "mvnw", "-B", "-q", "-f", directory, goal, f"-Dmdep.outputFile={directory}/classpath"], check=True, timeout=600)
+    home = subprocess.check_output([ELANUS, "java-home"], text=True).strip()
+    return [f"{home}/bin/java", "-XX:TieredStopAtLevel=1", "-cp", (directory / "classpath").read_text()]
+
+
+@pytest.fixture
+def run_code(page, java_with_sdk, tmp_path):
+    def run(server):
+        """Runs the code of the page's search in each language, and checks that it prints the keys of the page's hits."""
+        pattern = r"""(?:{'id': |, id=|"id":)(\d+)(?=, 'distance|, primaryKey|,")"""
+        expected = page.locator(".hits li").evaluate_all("hits => hits.map(hit => hit.querySelector('a').href.split('row=')[1])")
+        assert expected
+        environment = {**os.environ, "ELANUS_TOKEN": server.token}
+        for language, command, file in (("Python", [sys.executable], "main.py"), ("Java", java_with_sdk, "Main.java"),
+                                        ("curl", ["sh"], "main.sh")):
+            press(page, language)
+            expect(page.get_by_role("button", name=language)).to_have_attribute("aria-pressed", "true")
+            (tmp_path / file).write_text(page.get_by_role("region", name="Code").inner_text(), encoding="utf-8")
+            output = subprocess.check_output([*command, tmp_path / file], env=environment, text=True, timeout=300)
+            assert re.findall(pattern, output) == expected, output
+    return run
+
+
+@pytest.mark.parametrize("token", ["", "root:Milvus"], ids=["open", "authenticated"])
+def test_from_an_empty_server_to_a_search_its_map_and_its_code(page, run_code, tmp_path, token):
+    with standalone(tmp_path, token=token) as server:
+        page.goto(re.search(r"Next: open the console at (\S+)", server.output())[1])
+        if token:
+            sign_in(page, token)
+        expect(page.get_by_text(server.uri)).to_be_visible()
+        screenshot(page, "empty")
+        press(page, "Load the sample")
+        first_title = page.locator(".hits .title").first
+        expect(first_title).to_have_text("library")
+        press(page, "a vehicle that flies with rotating wings")
+        expect(first_title).to_have_text("helicopter")
+        expect_map(page, "955 points, 10 of them hits")
+        expect(page.locator(".legend span")).to_have_text(["animal", "artifact", "food", "person", "plant", "state", "hits"])
+        expect(hover_on_a_hit(page)).to_contain_text("definition")
+        screenshot(page, "sample")
+        if token:
+            search(page, "teeth")
+            expect(page.locator(".hits mark").first).to_have_text("teeth")
+        run_code(server)
+        go(page, "Collections")
+        expect(row(page, SAMPLE)).to_contain_text(re.compile(r"955\s*[\d.]+ MB"))
+        assert page.get_by_role("button", name="Load the sample").count() == 0
+        page.goto("about:blank")
+
+
+def test_the_code_of_a_search_keeps_large_keys_and_quotes(page, site, run_code):
+    visit(page, site, f"search?name=birds&row={LARGE_KEY}")
+    page.get_by_label("Filter").fill(r"""text != "it's $HOME \\u0022 `é`" and id > 25""")
+    press(page, "Search")
+    expect(page.locator(".hits li")).to_have_count(5)
+    run_code(site)
+
+
+def test_the_map_shows_markup_as_text(page, site):
+    visit(page, site, "search?name=birds")
+    search(page, "kite")
+    expect_map(page, "31 points, 1 of them hits")
+    expect(hover_on_a_hit(page)).to_contain_text(f"kite {HOSTILE}")
+    assert page.locator("main img, main script").count() == 0
+
+
+@pytest.mark.parametrize(("kind", "metric", "vectors"), [
+    ("FloatVector", "COSINE", []), ("FloatVector", "L2", [[1] * 8]), ("FloatVector", "L2", [[1] * 8] * 40),
+    ("Float16Vector", "COSINE", [[0] * 8, [1] * 8, [-1] * 8]), ("BFloat16Vector", "IP", [[i / 7, *range(7)] for i in range(20)]),
+    ("Int8Vector", "L2", [[-i, *range(7)] for i in range(5)]), ("BinaryVector", "HAMMING", [[i * 9] for i in range(20)]),
+])
+def test_the_map_plots_every_dense_type_and_degenerate_rows(page, cinema, kind, metric, vectors):
+    name = {"dbName": "shapes", "collectionName": f"{kind}{len(vectors)}"}
+    if "shapes" not in cinema.rest("databases/list"):
+        cinema.rest("databases/create", dbName="shapes")
+    cinema.rest("collections/create", dimension=8, vectorFieldType=kind, metricType=metric, **name)
+    if vectors:
+        cinema.rest("entities/insert", data=[{"id": key, "vector": vector, "size": key} for key, vector in enumerate(vectors)], **name)
+    visit(page, cinema, f"collection?db=shapes&name={name['collectionName']}&tab=map")
+    if not vectors:
+        expect(page.get_by_text("There are no vectors to plot.")).to_be_visible()
+        return
+    expect_map(page, f"{len(vectors)} points, 0 of them hits")
+    canvas = page.locator(".map canvas")
+    assert canvas.evaluate("each => each.getContext('2d').getImageData(0, 0, each.width, each.height).data.some(Boolean)")
+
+
+def test_the_map_of_a_large_collection_reads_a_bounded_sample(page, tmp_path):
+    count, rng, sizes = 1_000_000 if LONG else 20_000, random.Random(1), []
+    with standalone(tmp_path) as server:
+        server.rest("collections/create", collectionName="large", dimension=4, metricType="L2")
+        for first in range(0, count, 20_000):
+            server.rest("entities/insert", collectionName="large", data=[
+                {"id": key, "vector": [round(rng.random() + key * 4 // count * 2, 3) for _ in range(4)], "quarter": key * 4 // count}
+                for key in range(first, first + 20_000)])
+            if first * 2 <= count < (first + 20_000) * 2:
+                server.rest("collections/flush", collectionName="large")
+        page.on("requestfinished", lambda request: "/entities/" in request.url and sizes.append(request.sizes()["responseBodySize"]))
+        visit(page, server, "search?name=large&row=12345")
+        expect_map(page, re.compile(r"(9\d\d|10[01]\d) points, 10 of them hits"))
+        expect(page.locator(".legend span")).to_have_text(["0", "1", "2", "3", "hits"])
+        screenshot(page, "large")
+        assert 0 < sum(sizes) < 200_000
+        page.goto("about:blank")
+
+
+def test_forms_create_a_collection_and_change_its_rows(page, site):
+    site.rest("databases/create", dbName="forms")
+    notes = {"dbName": "forms", "collectionName": "notes"}
+    stored = lambda: site.rest("entities/query", consistencyLevel="Strong", **notes)
+    visit(page, site, "collections?db=forms")
+    press(page, "Create collection")
+    for _ in range(3):
+        press(page, "Add a field")
+    fields = {"field0": "text", "type0": "Text with keyword search", "field1": "likes", "type1": "Integer",
+              "field2": "info", "type2": "JSON"}
+    expect(submit(page, "Create", collectionName="no spaces", dim="2", **fields)).to_contain_text("collection name")
+    screenshot(page, "create")
+    submit(page, "Create", collectionName="notes")
+
+    press(page, "Insert row")
+    extra = {HOSTILE: [LARGE_KEY], "__proto__": 1.5}
+    inputs = {"id": str(LARGE_KEY), "text": f"{HOSTILE}\n", "info": f'{{"n": {LARGE_KEY}}}', "$meta": json.dumps(extra)}
+    for vector, error in ("[1, 0", "vector must be JSON"), ("[1, 0, 0]", "dim"):
+        expect(submit(page, "Insert", vector=vector, **inputs).get_by_role("alert")).to_contain_text(error)
+    screenshot(page, "insert")
+    submit(page, "Insert", vector="[1, 0]")
+    expect(row(page, str(LARGE_KEY))).to_contain_text(HOSTILE)
+    expected = {"id": LARGE_KEY, "vector": [1, 0], "text": f"{HOSTILE}\n", "likes": None, "info": inputs["info"], **extra}
+    assert stored() == [expected]
+    press(page, "Insert row")
+    expect(submit(page, "Insert", vector="[0, 1]", **inputs)).to_contain_text("already exists")
+    press(page, "Cancel")
+
+    # A key that a JavaScript number would confuse with the first, in a partition of its own.
+    site.rest("partitions/create", partitionName="old", **notes)
+    site.rest("partitions/load", partitionNames=["old"], **notes)
+    neighbor = {"id": LARGE_KEY - 1, "vector": [0, 1], "text": "neighbor", "likes": 1, "info": None}
+    site.rest("entities/insert", data=[neighbor], partitionName="old", **notes)
+    page.reload()
+    press(row(page, str(LARGE_KEY)), "Edit")
+    expect(submit(page, "Save", **{"$meta": "{}"})).to_contain_text("cannot remove the key")
+    screenshot(page, "edit")
+    site.rest("entities/upsert", data=[{"id": LARGE_KEY, "text": "changed meanwhile"}], partialUpdate=True, **notes)
+    expect(submit(page, "Save", likes=str(LARGE_KEY + 2), **{"$meta": json.dumps({**extra, "new": True})})).to_be_hidden()
+    press(row(page, "neighbor"), "Edit")
+    expect(submit(page, "Save", likes="")).to_be_hidden()
+    assert stored() == [{**neighbor, "likes": None}, {**expected, "text": "changed meanwhile", "likes": LARGE_KEY + 2, "new": True}]
+    assert page.locator("main img, main script").count() == 0
+
+    for verb, keys in ("Cancel", [LARGE_KEY - 1, LARGE_KEY]), ("Delete", [LARGE_KEY - 1]):
+        press(row(page, "changed meanwhile"), "Delete")
+        expect(submit(page, verb)).to_be_hidden()
+        assert [each["id"] for each in stored()] == keys
+    expect(page.get_by_role("button", name="Edit")).to_have_count(1)
+    page.get_by_role("link", name="forms").click()
+    press(page, "Create collection")
+    expect(submit(page, "Create", collectionName="notes", dim="2")).to_contain_text("already exists")
+
+
+def test_a_skipped_edit_is_an_error(page, site):
+    site.rest("databases/create", dbName="versions")
+    name = {"dbName": "versions", "collectionName": "notes"}
+    site.rest("collections/create", dimension=2, idType="VarChar", params={"max_length": 100}, **name)
+    site.rest("collections/fields/add", schema={"fieldName": "version", "dataType": "Int64", "nullable": True}, **name)
+    site.rest("collections/alter_properties", properties={"elanus.upsert.versionField": "version"}, **name)
+    site.rest("entities/insert", data=[{"id": key, "vector": [1, 0], "version": 5} for key in (f"{HOSTILE}\\", "other")], **name)
+    visit(page, site, "collection?db=versions&name=notes")
+    press(row(page, HOSTILE), "Edit")
+    expect(submit(page, "Save", version="4")).to_contain_text("version rule")
+    expect(submit(page, "Save", version="6")).to_be_hidden()
+    press(row(page, HOSTILE), "Delete")
+    expect(submit(page, "Delete")).to_be_hidden()
+    assert [each["id"] for each in site.rest("entities/query", consistencyLevel="Strong", **name)] == ["other"]
+
+
 def test_rest_view_sends_requests_without_rounding_keys(page, site):
     visit(page, site, "api")
     request = {"collectionName": "birds", "id": [LARGE_KEY], "outputFields": ["text"], "consistencyLevel": "Strong"}
@@ -397,7 +630,7 @@ def cinema(tmp_path_factory):
 
 
 @pytest.mark.parametrize(("limit", "condition"), [(10, ""), (60, "release_year > 1910")])
-def test_hybrid_search_ranks_like_the_command(page, cinema, limit, condition):
+def test_hybrid_search_ranks_like_the_command(page, cinema, run_code, limit, condition):
     query = "secret detectives on a winter island"
     expected = cinema.json("search", FILMS, query, "--limit", limit, *(["--filter", condition] if condition else []))
     visit(page, cinema, f"search?name={FILMS}")
@@ -406,6 +639,8 @@ def test_hybrid_search_ranks_like_the_command(page, cinema, limit, condition):
     page.get_by_label("Filter").fill(condition)
     search(page, query)
     expect(page.locator(".hits dt:text-is('release_year') + dd")).to_have_text([str(hit["fields"]["release_year"]) for hit in expected])
+    if condition:
+        run_code(cinema)
     scores = page.locator(".hits data").evaluate_all("all => all.map(each => Number(each.value))")
     assert len(scores) == limit and scores == [hit["score"] for hit in expected]
 
@@ -422,27 +657,23 @@ def test_an_excerpt_shows_stemmed_matches_after_multibyte_text(page, cinema):
     expect(page.locator(".hits li")).to_have_count(10)
 
 
-@pytest.mark.parametrize("width", [1360, 390])
+@pytest.mark.parametrize("width", [LAPTOP, PHONE])
 def test_a_wide_table_stays_readable(page, cinema, width):
-    def check(name):
-        screenshot(page, f"films-{name}-{width}")
-        assert page.evaluate("document.documentElement.scrollWidth") <= width
-
     page.set_viewport_size({"width": width, "height": 820})
     visit(page, cinema, "collections")
     expect(row(page, FILMS)).to_contain_text("120")
     assert page.get_by_role("link", name=FILMS).evaluate("link => link.getClientRects().length") == 1
-    check("list")
+    screenshot(page, "films-list")
     page.get_by_role("link", name=FILMS).click()
     expect(page.get_by_role("link", name="Find similar").first).to_be_in_viewport()
     expect(page.locator("td.text").first).to_be_in_viewport()
     assert page.locator("tbody").bounding_box()["height"] < 25 * 40
-    check("rows")
+    screenshot(page, "films-rows")
     go(page, "Search")
     search(page, "detectives on an island")
     expect(page.locator(".hits .title mark").first).to_be_visible()
     page.get_by_role("button", name="Show all").nth(1).click()
-    check("hits")
+    screenshot(page, "films-hits")
 
 
 def test_overview_is_sampled_while_another_view_is_open(page, cinema):
@@ -457,6 +688,7 @@ def test_actions_need_the_privileges_of_the_user(page, cinema):
     grant = lambda privilege: cinema.rest("roles/grant_privilege_v2", roleName="viewer", privilege=privilege, dbName="default",
                                           collectionName="reviews")
     cinema.rest("collections/create", collectionName="reviews", dimension=2)
+    cinema.rest("entities/insert", collectionName="reviews", data=[{"id": 1, "vector": [1, 0]}])
     cinema.rest("users/create", userName="bob", password="secret")
     cinema.rest("roles/create", roleName="viewer")
     cinema.rest("users/grant_role", userName="bob", roleName="viewer")
@@ -467,6 +699,19 @@ def test_actions_need_the_privileges_of_the_user(page, cinema):
         expect(act(page, verb, **inputs)).to_contain_text("permission deny")
         page.get_by_role("button", name="Cancel").click()
     assert load_state(cinema, "reviews") != "LoadStateNotLoad"
+    for button, verb, inputs in (("Insert row", "Insert", {"id": "2", "vector": "[0, 1]"}), ("Edit", "Save", {"vector": "[0, 1]"}),
+                                 ("Delete", "Delete", {})):
+        press(page, button)
+        expect(submit(page, verb, **inputs)).to_contain_text("permission deny")
+        press(page, "Cancel")
+    assert cinema.rows("reviews") == [{"id": 1, "vector": [1, 0]}]
+    go(page, "Collections")
+    press(page, "Load the sample")
+    expect(page.get_by_role("alert")).to_contain_text("permission deny")
+    press(page, "Create collection")
+    expect(submit(page, "Create", collectionName="mine", dim="2")).to_contain_text("permission deny")
+    press(page, "Cancel")
+    page.get_by_role("link", name="reviews").click()
 
     grant("Release")
     expect(act(page, "Release")).to_be_hidden()
@@ -512,7 +757,7 @@ def test_the_management_port_is_no_way_around_tls(browser, tmp_path, client_mode
 
 def test_empty_server_then_replication_then_many_collections(page, server, tmp_path):
     visit(page, server, "collections")
-    expect(page.get_by_text("elanus import FILE")).to_be_visible()
+    expect(page.get_by_text("elanus import DIRECTORY")).to_be_visible()
     go(page, "Search")
     expect(page.get_by_text("no collection to search")).to_be_visible()
 

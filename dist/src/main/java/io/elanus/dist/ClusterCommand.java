@@ -35,7 +35,7 @@ final class ClusterCommand {
       cluster.start(options.recovers());
       printTable(cluster.processes(), spec.data());
       long startupMs = (SystemClock.INSTANCE.nanoTime() - startNanos) / 1_000_000;
-      System.out.println(readyLine(spec, cluster.firstProxy(), startupMs));
+      System.out.println(readyMessage(spec, cluster.firstProxy(), startupMs));
       cluster.supervise();
     } catch (CancellationException e) {
       Main.printMessage("stopped");
@@ -94,17 +94,18 @@ final class ClusterCommand {
     }
   }
 
-  private static String readyLine(ClusterSpec spec, ProcessInfo proxy, long startupMs) {
+  private static String readyMessage(ClusterSpec spec, ProcessInfo proxy, long startupMs) {
     Settings settings = spec.settings();
-    return "elanus ready: %s://%s:%s (gRPC and REST), %s, data in %s, %d ms"
+    ServerConfig config = ConfigBinder.bind(ServerConfig.class, settings);
+    int managementPort = Objects.requireNonNull(proxy.managementPort());
+    return "elanus ready: %s://%s:%s (gRPC and REST), %s, data in %s, %d ms\n%s"
         .formatted(
             ConfigBinder.bind(TlsConfig.class, settings).isEnabled() ? "https" : "http",
             ConfigBinder.bind(PortConfig.class, settings).bind(),
             proxy.port(),
-            Main.managementPort(
-                ConfigBinder.bind(ServerConfig.class, settings),
-                Objects.requireNonNull(proxy.managementPort())),
+            Main.managementPort(config, managementPort),
             spec.data(),
-            startupMs);
+            startupMs,
+            Main.nextStep(config, managementPort));
   }
 }

@@ -133,10 +133,19 @@ public final class Main {
 
   /// Describes the management port for the message printed after startup.
   static String managementPort(ServerConfig config, int port) {
-    return port < 0
-        ? "no management port"
-        : ListenAddress.uri(config.managementTlsMode() > 0, config.managementBind(), port)
-            + " (console, metrics)";
+    return port < 0 ? "no management port" : consoleUri(config, port) + " (console, metrics)";
+  }
+
+  /// Returns the line after the ready line, which tells a new user how to continue.
+  static String nextStep(ServerConfig config, int managementPort) {
+    return managementPort < 0
+        ? "Next: connect a Milvus client to the address above."
+        : "Next: open the console at %s to search a sample or your collections, or connect a Milvus client."
+            .formatted(consoleUri(config, managementPort));
+  }
+
+  private static String consoleUri(ServerConfig config, int port) {
+    return ListenAddress.uri(config.managementTlsMode() > 0, config.managementBind(), port);
   }
 
   private static String version() throws IOException {

@@ -17,7 +17,7 @@ final class StandaloneCommand {
     StandaloneNode node = start(options);
     node.failure().thenAccept(ShutdownSignal::halt);
     ShutdownSignal signal = ShutdownSignal.closing(node);
-    System.out.println(readyLine(node));
+    System.out.println(readyMessage(node));
     HeapTrimmer.forThisJvm(node::activity).runUntil(signal.closed());
   }
 
@@ -40,7 +40,7 @@ final class StandaloneCommand {
     return node;
   }
 
-  private static String readyLine(StandaloneNode node) {
+  private static String readyMessage(StandaloneNode node) {
     return "elanus ready: "
         + node.uri()
         + " (gRPC and REST), "
@@ -49,6 +49,7 @@ final class StandaloneCommand {
         + node.dataLocation()
         + ", "
         + node.startupMs()
-        + " ms";
+        + " ms\n"
+        + Main.nextStep(node.config(), node.managementPort());
   }
 }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// | Path | Content |
 /// | --- | --- |
-/// | `/`, `/webui/*` | static files, which contain no data |
+/// | `/`, `/webui/*` | static files, which contain nothing of the user's |
 /// | `/api/v1/_console/session` | who the user is, and which views are available |
 /// | `/api/v1/_console/rest/*` | the REST API, served by the handler of the client port |
 /// | `/api/v1/_console/openapi.json` | the OpenAPI document |
@@ -47,6 +47,7 @@ public final class Console implements HttpHandler.Admitting {
           "html", "text/html; charset=utf-8",
           "js", "text/javascript; charset=utf-8",
           "css", "text/css; charset=utf-8",
+          "json", "application/json",
           "svg", "image/svg+xml");
 
   private static final Map<String, String> FILE_HEADERS =
@@ -62,8 +63,8 @@ public final class Console implements HttpHandler.Admitting {
 
   /// The console's access to collections.
   public sealed interface Data {
-    /// Collections are reached through `rest`, the handler of the client port.
-    record Available(HttpHandler rest) implements Data {}
+    /// Collections are reached through `rest`, the handler of the client port at `clientUri`.
+    record Available(HttpHandler rest, String clientUri) implements Data {}
 
     /// Collections cannot be reached, for a `reason` that is shown to the user.
     record Unavailable(String reason) implements Data {}
@@ -74,8 +75,13 @@ public final class Console implements HttpHandler.Admitting {
   /// @param user empty without authentication; null if a login is required
   /// @param monitor whether the user may see the state of the whole cluster
   /// @param dataUnavailable why collections cannot be reached on this port, or null
+  /// @param clientUri the address of the client port, or null if collections cannot be reached
   record Session(
-      @Nullable String user, boolean monitor, @Nullable String dataUnavailable, String version) {}
+      @Nullable String user,
+      boolean monitor,
+      @Nullable String dataUnavailable,
+      @Nullable String clientUri,
+      String version) {}
 
   private final Authenticator authenticator;
   private final Data data;
@@ -157,6 +163,7 @@ public final class Console implements HttpHandler.Admitting {
                             user,
                             /* monitor= */ access != ManagementAccess.NONE,
                             data instanceof Data.Unavailable(String reason) ? reason : null,
+                            data instanceof Data.Available available ? available.clientUri() : null,
                             version))))
         .exceptionally(failure -> {
           DbException error = WireStatus.classify(failure);
@@ -166,6 +173,7 @@ public final class Console implements HttpHandler.Admitting {
                       /* user= */ null,
                       /* monitor= */ false,
                       /* dataUnavailable= */ null,
+                      /* clientUri= */ null,
                       /* version= */ ""))
               : error(error);
         });
@@ -177,7 +185,7 @@ public final class Console implements HttpHandler.Admitting {
     return switch (data) {
       case Data.Unavailable(String reason) ->
           reply(error(DbException.withExactMessage(ErrorCode.SERVICE_UNAVAILABLE, reason)));
-      case Data.Available(HttpHandler rest) ->
+      case Data.Available(HttpHandler rest, _) ->
           rest.admit(target)
               .thenApply(admitted ->
                   new HttpAdmission(

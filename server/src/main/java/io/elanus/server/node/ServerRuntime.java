@@ -423,7 +423,7 @@ final class ServerRuntime implements AutoCloseable {
               + ".");
     }
     return management.isWithin(clients)
-        ? new Console.Data.Available(rest)
+        ? new Console.Data.Available(rest, uri())
         : new Console.Data.Unavailable(
             "The management port is less protected than the client port, so it serves no data. Bind it to a loopback address and reach it through a tunnel.");
   }

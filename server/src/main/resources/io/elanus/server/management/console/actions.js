@@ -4,7 +4,7 @@ import * as api from './api.js';
 import {Alert, Empty, Field, html, link, useRef, useState} from './ui.js';
 
 /** A dialog that calls `run` with the values of its inputs when it is confirmed, and stays open to show a failure. */
-export function Confirmation({verb, name, isDestructive, run, onClose, children}) {
+export function Confirmation({verb, name, title = `${verb} ${name}?`, isDestructive, run, onClose, children}) {
   const dialog = useRef();
   const [{isRunning, error}, setState] = useState({});
   preactHooks.useLayoutEffect(() => dialog.current.showModal(), []);
@@ -28,7 +28,7 @@ export function Confirmation({verb, name, isDestructive, run, onClose, children}
     <dialog ref=${dialog} aria-labelledby="question" onClose=${event => event.target.isConnected && onClose()}
             onCancel=${event => isRunning && event.preventDefault()}>
       <form onSubmit=${submit}>
-        <h2 id="question">${verb} ${name}?</h2>
+        <h2 id="question">${title}</h2>
         ${children}
         <${Alert} error=${error} />
         <div class="buttons">

@@ -1,5 +1,7 @@
 // Calls to the management port. Every function rejects with an Error whose message can be shown to the user.
 
+import {parseExactly} from './values.js';
+
 const BASE = '/api/v1/_console/';
 const CREDENTIALS = 'elanus.authorization';
 const NEED_AUTHENTICATE = 1800;
@@ -47,11 +49,11 @@ async function fetchText(path, body) {
   return text;
 }
 
-export async function get(path, body) {
-  const json = parse(await fetchText(path, body));
+export async function get(path, body, parser = parse) {
+  const text = await fetchText(path, body), json = parse(text);
   if (json.code === NEED_AUTHENTICATE) throw expire();
   if (json.code) throw new Error(json.message);
-  return json;
+  return parser === parse ? json : parser(text);
 }
 
 export const session = () => get(BASE + 'session');
@@ -87,6 +89,32 @@ export async function countRows(dbName, collection) {
   return {rows: row['count(*)'], exact: true};
 }
 
+/** Returns the members of a request that select the rows with the primary `keys`. */
+export function keyFilter(collection, keys) {
+  const {name, type} = collection.fields.find(field => field.primaryKey);
+  return {filter: `${name} in {keys}`, exprParams: {keys: type === 'Int64' ? parseExactly(`[${keys}]`) : keys}};
+}
+
+/** Returns the rows with the primary `keys`, in any order. `parser` converts the text of the response. */
+export async function getRows(dbName, collection, keys, outputFields, parser) {
+  if (keys.length === 0) return [];
+  const request = {dbName, collectionName: collection.collectionName, id: keys, outputFields, consistencyLevel: 'Strong'};
+  return (await get(BASE + 'rest/entities/get', JSON.stringify(request), parser)).data;
+}
+
+/** Returns the bytes of the flushed segments of each collection that the user may see, by collection id. */
+export const storedSizes = async () => JSON.parse(await rest('quotacenter/describe')).DataCoordMetrics.CollectionBinlogSize;
+
+export const sampledRecalls = () => get('/api/v1/_cluster/recall');
+
+/** Returns the output fields that select everything but vectors. */
+export const scalarFields = collection =>
+  [...collection.fields.filter(field => !isVector(field)).map(field => field.name), ...(collection.enableDynamicField ? ['$meta'] : [])];
+
+/** Returns the URI for clients. A server that listens on all addresses is reached like its console. */
+export const clientUri = ({clientUri: uri}) => uri.replace(/\/\/(0\.0\.0\.0|\[::]):/, `//${location.hostname}:`);
+
+export const dimensionOf = field => Number(field.params?.find(param => param.key === 'dim')?.value ?? 0);
 export const isLoaded = collection => collection.load === 'LoadStateLoaded';
 export const isDenied = error => error?.message.includes('permission deny');
 export const keyField = collection => collection.fields.find(field => field.primaryKey).name;

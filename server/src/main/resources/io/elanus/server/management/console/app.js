@@ -14,15 +14,15 @@ import {Search} from './views/search.js';
 
 // `needs` is "monitor" for the state of the whole cluster, and "data" for the REST API.
 const VIEWS = new Map(Object.entries({
-  overview: {title: 'Overview', component: Overview, needs: 'monitor'},
   collections: {title: 'Collections', component: Collections, needs: 'data'},
   collection: {title: 'Collection', component: Collection, needs: 'data', parent: 'collections'},
   search: {title: 'Search', component: Search, needs: 'data'},
   jobs: {title: 'Jobs', component: Jobs, needs: 'data'},
+  api: {title: 'REST API', component: ApiDocs, needs: 'data'},
+  overview: {title: 'Overview', component: Overview, needs: 'monitor'},
   cluster: {title: 'Cluster', component: Cluster, needs: 'monitor'},
   broadcasts: {title: 'Broadcasts', component: Broadcasts, needs: 'monitor'},
   channels: {title: 'Channels', component: Channels, needs: 'monitor'},
-  api: {title: 'REST API', component: ApiDocs, needs: 'data'},
 }));
 
 function useRoute() {
@@ -78,7 +78,7 @@ function Boundary({children}) {
 
 function Shell({session, onSignOut}) {
   const route = useRoute();
-  const name = route.name || (session.monitor ? 'overview' : 'collections');
+  const name = route.name || (session.monitor && session.dataUnavailable ? 'overview' : 'collections');
   const view = VIEWS.get(name);
   const problem = view ? obstacle(view, session) : 'There is no such page.';
   const main = useRef(), isFirst = useRef(true);
@@ -88,14 +88,15 @@ function Shell({session, onSignOut}) {
     if (!isFirst.current) main.current.focus();
     isFirst.current = false;
   }, [name]);
-  const entries = [...VIEWS].filter(([, each]) => !each.parent && (each.needs === 'data' || session.monitor));
+  const links = needs => [...VIEWS].filter(([, each]) => !each.parent && each.needs === needs).map(([key, each]) =>
+    html`<a href=${link(key)} aria-current=${key === (view?.parent ?? name) ? 'page' : null}>${each.title}</a>`);
   return html`
     <div class="shell">
       <nav aria-label="Views">
         <button class="skip" onClick=${() => main.current.focus()}>Skip to content</button>
         <div class="brand"><img src="/webui/icon.svg" alt="" /> Elanus</div>
-        ${entries.map(([key, each]) =>
-          html`<a href=${link(key)} aria-current=${key === (view?.parent ?? name) ? 'page' : null}>${each.title}</a>`)}
+        ${links('data')}
+        ${session.monitor && html`<span class="group">Operations</span>${links('monitor')}`}
         <footer>
           ${session.user && html`<span>${session.user}</span><button onClick=${onSignOut}>Sign out</button>`}
           <span>${session.version}</span>

@@ -1,5 +1,7 @@
 // Components, hooks and formats that the views share. All text passes through Preact, which escapes it.
 
+import {unwrapArray} from './values.js';
+
 export const html = htm.bind(preact.h);
 export const {useEffect, useRef, useState} = preactHooks;
 
@@ -119,9 +121,7 @@ export function PagedTable({rows, ...table}) {
 export function Value({value, type = '', isWhole}) {
   const [isOpen, setOpen] = useState(false);
   if (value === null || value === undefined) return html`<span class="muted">${value === null ? 'null' : ''}</span>`;
-  // The REST API wraps the elements of an ARRAY field in their type.
-  const wrapped = type === 'Array' ? Object.values(value.Data ?? {})[0]?.data : undefined;
-  const text = typeof value === 'object' ? JSON.stringify(wrapped ?? value) : String(value);
+  const text = typeof value === 'object' ? JSON.stringify(type === 'Array' ? unwrapArray(value) : value) : String(value);
   if (text.length <= 24) return html`<span class="short">${text}</span>`;
   if (isWhole) return text;
   // Laying out megabytes of hidden text would freeze the page.

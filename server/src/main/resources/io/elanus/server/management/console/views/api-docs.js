@@ -2,6 +2,7 @@
 
 import * as api from '../api.js';
 import {Alert, Badge, Card, Empty, Field, Loaded, Table, html, useLoad, useState} from '../ui.js';
+import {parseExactly} from '../values.js';
 
 const EXAMPLES = {string: '…', integer: 0, boolean: false, object: {}, array: []};
 const MAX_RESPONSE_CHARS = 200_000;
@@ -10,7 +11,7 @@ const MAX_RESPONSE_CHARS = 200_000;
 function format(json) {
   if (json.length > MAX_RESPONSE_CHARS) return `${json.slice(0, MAX_RESPONSE_CHARS)}… (the rest is not shown)`;
   if (!JSON.rawJSON) return json;
-  return JSON.stringify(JSON.parse(json, (_, value, {source}) => (typeof value === 'number' ? JSON.rawJSON(source) : value)), null, 2);
+  return JSON.stringify(parseExactly(json), null, 2);
 }
 
 function Request({path, example}) {

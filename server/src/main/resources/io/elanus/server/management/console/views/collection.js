@@ -1,23 +1,30 @@
-// One collection: its rows, schema, indexes and segments.
+// One collection: its rows, map, schema, indexes and segments.
 
 import {Actions, NotLoaded} from '../actions.js';
 import * as api from '../api.js';
-import {Badge, Card, Field, Loaded, PAGE, PagedTable, Pager, Progress, Stat, Table, html, link, number, rowColumns, useLoad,
+import {DeleteRow, RowForm} from '../forms.js';
+import {Badge, Card, Empty, Field, Loaded, PAGE, PagedTable, Pager, Progress, Stat, Table, html, link, number, rowColumns, useLoad,
   useState} from '../ui.js';
-import {LoadState, RowCount} from './collections.js';
+import {LoadState, Recall, RowCount, StoredSize, useRecalls, useStoredSizes} from './collections.js';
+import {VectorMap, plottableFields} from './map.js';
 
 const FUNCTION_TYPES = {1: 'BM25', 2: 'TextEmbedding', 3: 'Rerank', 4: 'MinHash'};
 const SEGMENT_STATES = {2: 'growing', 3: 'sealed', 4: 'flushed', 5: 'flushing', 6: 'dropped', 7: 'importing'};
 
 const pairs = (list = []) => list.map(({key, value}) => `${key} = ${value}`).join(', ');
 
-function Rows({request, collection}) {
+function Rows({db, request, collection}) {
   const [{filter, page}, setQuery] = useState({filter: '', page: 0});
+  const [{Form, rowKey, closed = 0}, setDialog] = useState({});
   const state = useLoad(
-    () => api.rest('entities/query', {...request, filter, limit: PAGE, offset: page * PAGE, consistencyLevel: 'Strong'}), [filter, page]);
+    () => api.rest('entities/query', {...request, filter, limit: PAGE, offset: page * PAGE, consistencyLevel: 'Strong'}), [filter, page, closed]);
   const key = api.keyField(collection);
-  const similar = row =>
-    html`<a href=${link('search', {db: request.dbName, name: request.collectionName, row: row[key]})}>Find similar</a>`;
+  const actions = row => html`
+    <span class="links">
+      <a href=${link('search', {db, name: request.collectionName, row: row[key]})}>Find similar</a>
+      <button onClick=${() => setDialog({Form: RowForm, rowKey: row[key], closed})}>Edit</button>
+      <button onClick=${() => setDialog({Form: DeleteRow, rowKey: row[key], closed})}>Delete</button>
+    </span>`;
   const submit = event => {
     event.preventDefault();
     setQuery({filter: event.target.elements.filter.value, page: 0});
@@ -26,10 +33,12 @@ function Rows({request, collection}) {
     <form class="toolbar" onSubmit=${submit}>
       <${Field} label="Filter" wide><input name="filter" placeholder="price > 10 and color in ['red', 'blue']" /><//>
       <button>Apply</button>
+      <button type="button" onClick=${() => setDialog({Form: RowForm, closed})}>Insert row</button>
     </form>
+    ${Form && html`<${Form} db=${db} collection=${collection} rowKey=${rowKey} onClose=${() => setDialog({closed: closed + 1})} />`}
     <div class="card">
       <${Loaded} state=${state}>${rows => html`
-        <${Table} rows=${rows} columns=${[['Search', similar, 'key pinned'], ...rowColumns(collection, rows)]}
+        <${Table} rows=${rows} columns=${[['Actions', actions, 'key pinned'], ...rowColumns(collection, rows)]}
                   empty=${page > 0 ? 'There are no more rows.' : filter ? 'No row matches the filter.' : 'The collection is empty.'} />`}
       <//>
       <${Pager} page=${page} shown=${state.data?.length ?? 0} onChange=${next => setQuery({filter, page: next})} />
@@ -110,14 +119,19 @@ function Segments({request, collection, count}) {
     ]} />`}<//></div>`;
 }
 
-const TABS = new Map([['rows', Rows], ['schema', Schema], ['indexes', Indexes], ['segments', Segments]]);
+const MapTab = ({db, collection}) => (plottableFields(collection).length > 0
+  ? html`<${VectorMap} db=${db} collection=${collection} />`
+  : html`<${Empty}>The map needs a field of dense or binary vectors.<//>`);
 
-export function Collection({params: {db = 'default', name = '', tab}}) {
+const TABS = new Map([['rows', Rows], ['map', MapTab], ['schema', Schema], ['indexes', Indexes], ['segments', Segments]]);
+
+export function Collection({params: {db = 'default', name = '', tab}, session}) {
   const request = {dbName: db, collectionName: name};
   const state = useLoad(async () => {
     const collection = await api.rest('collections/describe', request);
     return {collection, count: await api.countRows(db, collection).catch(error => error)};
   }, [db, name], 5000);
+  const sizes = useStoredSizes(), recalls = useRecalls(session);
   const described = state.data?.collection;
   const current = TABS.has(tab) ? tab : 'rows';
   return html`
@@ -130,9 +144,10 @@ export function Collection({params: {db = 'default', name = '', tab}}) {
       ${collection.description && html`<p class="hint">${collection.description}</p>`}
       <dl class="stats">
         <${Stat} label="Rows"><${RowCount} count=${count} /><//>
+        <${Stat} label="Size"><${StoredSize} sizes=${sizes} collection=${collection} /><//>
+        ${session.monitor && html`<${Stat} label="Recall"><${Recall} recalls=${recalls} collection=${collection} /><//>`}
         <${Stat} label="State"><${LoadState} collection=${collection} /><//>
-        <${Stat} label="Shards">${collection.shardsNum}<//>
-        <${Stat} label="Partitions">${number(collection.partitionsNum)}<//>
+        <${Stat} label="Shards, partitions">${collection.shardsNum}, ${number(collection.partitionsNum)}<//>
         <${Stat} label="Consistency">${collection.consistencyLevel}<//>
       </dl>
       <nav class="tabs" aria-label="Collection">
@@ -140,7 +155,7 @@ export function Collection({params: {db = 'default', name = '', tab}}) {
           html`<a href=${link('collection', {db, name, tab: key})} aria-current=${key === current ? 'page' : null}>${key}</a>`)}
         <a href=${link('search', {db, name})}>search</a>
       </nav>
-      <${current === 'rows' && !api.isLoaded(collection) ? NotLoaded : TABS.get(current)}
+      <${['rows', 'map'].includes(current) && !api.isLoaded(collection) ? NotLoaded : TABS.get(current)}
         key=${collection.collectionID} db=${db} request=${request} collection=${collection} count=${count} />`}
     <//>`;
 }

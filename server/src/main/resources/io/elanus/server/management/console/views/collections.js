@@ -2,7 +2,9 @@
 
 import {Confirmation} from '../actions.js';
 import * as api from '../api.js';
-import {Badge, Card, Empty, Field, Loaded, PAGE, PagedTable, Pager, Select, Table, html, link, naturalOrder, number, useLoad,
+import {CreateCollection} from '../forms.js';
+import {SAMPLE, loadSample} from '../sample.js';
+import {Alert, Badge, Card, Field, Loaded, PAGE, PagedTable, Pager, Select, Table, bytes, html, link, naturalOrder, number, useLoad,
   useState} from '../ui.js';
 
 export function DatabaseSelect({db, onChange}) {
@@ -35,22 +37,61 @@ async function summarize(db, name) {
   }
 }
 
-function Page({db, names}) {
+// The response covers all collections, so it is not requested often.
+export const useStoredSizes = () => useLoad(api.storedSizes, [], 30_000);
+
+/** `sizes` is the result of useStoredSizes. */
+export function StoredSize({sizes, collection}) {
+  if (!sizes.data) return sizes.error ? html`<span class="muted" title=${sizes.error.message}>unavailable</span>` : '…';
+  const size = sizes.data[collection.collectionID];
+  return html`<span class=${size ? '' : 'muted'} title="The size of the flushed rows. Recent rows are in the WAL.">${size ? bytes(size) : 'not flushed'}</span>`;
+}
+
+/** The recall that the proxy has sampled, which only administrators and monitors may see. */
+export const useRecalls = session => useLoad(async () => (session.monitor ? api.sampledRecalls() : []), [], 10_000).data ?? [];
+
+export function Recall({recalls, collection}) {
+  const sample = recalls.find(each => String(each.collectionId) === String(collection.collectionID));
+  return sample
+    ? html`<span title="The share of the true nearest rows that ${number(sample.queries)} sampled searches found. The target is ${sample.target}.">
+        ${sample.recall.toFixed(3)}</span>`
+    : html`<span class="muted" title="The server compares a sample of the approximate searches with exact ones. The first result can take minutes.">
+        not measured</span>`;
+}
+
+function Page({db, names, session}) {
   const {data} = useLoad(() => Promise.all(names.map(name => summarize(db, name))), [db, names], 10_000);
-  const vectors = collection => collection.fields.filter(api.isVector).map(field => {
-    const dim = field.params?.find(param => param.key === 'dim');
-    return `${field.name} (${dim ? dim.value : 'sparse'})`;
-  }).join(', ');
+  const sizes = useStoredSizes(), recalls = useRecalls(session);
+  const vectors = collection => collection.fields.filter(api.isVector).map(field => `${field.name} (${api.dimensionOf(field) || 'sparse'})`).join(', ');
   return html`<${Table} rows=${data ?? names.map(name => ({name}))} empty="No collection matches the filter." columns=${[
     ['Name', ({name}) => html`<a href=${link('collection', {db, name})}>${name}</a>`, 'key'],
     ['State', ({collection}) => collection && html`<${LoadState} collection=${collection} />`],
     ['Rows', ({count}) => (count ? html`<${RowCount} count=${count} />` : '…'), 'number'],
+    ['Size', ({collection}) => collection && html`<${StoredSize} sizes=${sizes} collection=${collection} />`, 'number'],
+    session.monitor && ['Recall', ({collection}) => collection && html`<${Recall} recalls=${recalls} collection=${collection} />`, 'number'],
     ['Vector fields', ({collection}) => collection && vectors(collection), 'key'],
-    ['Shards', ({collection}) => collection?.shardsNum, 'number'],
-    ['Partitions', ({collection}) => collection?.partitionsNum, 'number'],
     ['Aliases', ({collection}) => collection?.aliases.join(', ')],
-  ]} />`;
+  ].filter(Boolean)} />`;
 }
+
+const Welcome = ({session, children}) => html`
+  <div class="welcome">
+    <section>
+      <h2>Try a sample</h2>
+      <p>Search about a thousand dictionary definitions by meaning, see them on a map, and copy the request into your program. Nothing is downloaded.</p>
+      ${children}
+    </section>
+    <section>
+      <h2>Import your files</h2>
+      <p>A directory of documents, or a CSV, JSON or Parquet file. The server downloads an embedding model.</p>
+      <pre>elanus import DIRECTORY --collection docs</pre>
+    </section>
+    <section>
+      <h2>Connect a client</h2>
+      <p>Give this address to a Milvus SDK, or to an application that supports Milvus.</p>
+      <pre>${api.clientUri(session)}</pre>
+    </section>
+  </div>`;
 
 /** The dropped collections of all databases, since a collection's database may have been dropped too. */
 function Dropped() {
@@ -80,28 +121,43 @@ function Dropped() {
 export function Collections({params: {db = 'default'}, session}) {
   const [filter, setFilter] = useState('');
   const [chosenPage, setPage] = useState(0);
+  const [isCreating, setCreating] = useState(false);
+  const [sample, setSample] = useState({});
+  const state = useCollectionNames(db);
+  const startSample = () => {
+    setSample({isRunning: true});
+    loadSample(db).then(() => location.assign(link('search', {db, name: SAMPLE})), error => setSample({error}));
+  };
+  const sampleButton = type =>
+    html`<button class=${type} disabled=${sample.isRunning} onClick=${startSample}>${sample.isRunning ? 'Loading the sample…' : 'Load the sample'}</button>`;
+  // A second load would overwrite the user's edits, unless the first has failed.
+  const offersSample = state.data?.length > 0 && (!state.data.includes(SAMPLE) || sample.isRunning || sample.error);
   const list = all => {
     if (all.length === 0) {
-      return html`<${Empty}>
-        <p>This database has no collections that you can see.</p>
-        <p>Create one from a file: <code>elanus import FILE --collection NAME --embed COLUMN</code></p>
-      <//>`;
+      return html`
+        <p class="muted">This database has no collections${session.user && ' that you can see'}.</p>
+        <${Welcome} session=${session}>${sampleButton('primary')}<//>`;
     }
     const names = all.filter(name => name.toLowerCase().includes(filter.toLowerCase()));
     const page = chosenPage * PAGE < names.length ? chosenPage : 0;
     const shown = names.slice(page * PAGE, (page + 1) * PAGE);
-    return html`<${Page} db=${db} names=${shown} /><${Pager} page=${page} shown=${shown.length} total=${names.length} onChange=${setPage} />`;
+    return html`<${Page} db=${db} names=${shown} session=${session} /><${Pager} page=${page} shown=${shown.length} total=${names.length} onChange=${setPage} />`;
   };
   const onFilter = event => {
     setFilter(event.target.value);
     setPage(0);
   };
   return html`
-    <h1>Collections</h1>
+    <header>
+      <h1>Collections</h1>
+      <div class="buttons">${offersSample && sampleButton('')}<button onClick=${() => setCreating(true)}>Create collection</button></div>
+    </header>
+    ${isCreating && html`<${CreateCollection} db=${db} onClose=${() => setCreating(false)} />`}
+    <${Alert} error=${sample.error} />
     <div class="toolbar">
       <${DatabaseSelect} db=${db} onChange=${next => location.assign(link('collections', {db: next}))} />
       <${Field} label="Filter by name"><input type="search" value=${filter} onInput=${onFilter} /><//>
     </div>
-    <div class="card"><${Loaded} state=${useCollectionNames(db)}>${list}<//></div>
+    <div class="card"><${Loaded} state=${state}>${list}<//></div>
     ${session.monitor && html`<${Dropped} />`}`;
 }

@@ -57,7 +57,7 @@ export function Sampler() {
 }
 
 async function load() {
-  const [series, slow, recalls] = await Promise.all([sample(), api.get('/api/v1/_cluster/slow_query'), api.get('/api/v1/_cluster/recall')]);
+  const [series, slow, recalls] = await Promise.all([sample(), api.get('/api/v1/_cluster/slow_query'), api.sampledRecalls()]);
   return {series, slow, recalls, points};
 }
 

@@ -1,70 +1,20 @@
-// A search by text, vector or row, with its hits beside the steps of its execution.
+// A search by text, vector or row, with its hits beside their map, its explanation and its code.
 
 import {NotLoaded} from '../actions.js';
 import * as api from '../api.js';
-import {Card, Empty, Field, Loaded, Select, Span, bytes, duration, html, link, number, physicalMs, useLoad, useState} from '../ui.js';
+import {isSample, sampleQuestions} from '../sample.js';
+import {Card, Empty, Field, Loaded, Select, html, link, useEffect, useLoad, useState} from '../ui.js';
+import {Code} from './code.js';
 import {DatabaseSelect, useCollectionNames} from './collections.js';
+import {Explanation} from './explanation.js';
 import {Hits, findMatches, withoutMarkup} from './hits.js';
+import {VectorMap, plottableFields} from './map.js';
 
 // Not a valid name of a field.
 const HYBRID = 'all (hybrid)';
 const MIN_CANDIDATES = 50;
-const MAX_STEPS = 200;
 const MAX_SUGGESTIONS = 50;
 const PLACEHOLDERS = {text: 'What are you looking for?', vector: '[0.1, 0.2, …]', row: 'The primary key of a row'};
-
-function stepName(step) {
-  switch (step.step) {
-    case 'Read': return 'total';
-    case 'Remote-Read': return 'on another node';
-    case 'Proxy-EmbedQuery': return 'embed the query';
-    case 'Delegator-CountTerms': return 'count terms for BM25';
-    case 'Delegator-Search': return 'search shard';
-    case 'Delegator-Query': return 'fetch rows';
-    case 'Delegator-waitTSafe': return 'wait for ServiceTime';
-    case 'Delegator-Merge': return 'merge, fetch output fields';
-    case 'Segment-Search': case 'Segment-Query': return `${step['segment.state']} segment`;
-    case 'Joint-Search': return 'search the sealed segments together';
-    default: return step.step;
-  }
-}
-
-function stepDetails({step, startUs, us, steps, failure, 'candidates.scanned': scanned, 'rows.rescored': rescored, 'bytes.read': read, 'filter.conditions': conditions = [], ...facts}) {
-  const work = [scanned && `${number(scanned)} candidates scanned`, rescored && `${number(rescored)} rows rescored`, read && `${bytes(read)} read from disk`];
-  const has = (name, text) => facts[name] !== undefined && facts[name] !== '' && text(facts[name]);
-  const parts = step.startsWith('Segment-') ? [
-    has('rows.passed', passed => `${number(passed)} of ${number(facts.rows)} rows passed`),
-    has('filter.plan', plan => `filter by ${plan}`),
-    has('index', index => `index ${index}`),
-    has('rows.indexed', rows => rows > 0 && `${number(rows)} vectors quantized`),
-    ...work,
-  ] : step === 'Delegator-waitTSafe' ? [
-    has('guarantee.timetick', tick => `until a time tick advanced it by ${duration(physicalMs(tick) - physicalMs(facts['service.timetick']))} or more`),
-  ] : facts['message.vchannel'] ? [facts['message.vchannel'], ...work] : [...Object.entries(facts).filter(([, value]) => value !== '').map(([name, value]) => `${name.replace('message.', '')} ${value}`), ...work];
-  const filter = conditions.map(each => `${each.condition}: ${each.method}, ${number(each.rows)} rows, ${bytes(each.bytes)}`);
-  return [...parts, ...filter, failure && `failed: ${failure}`].filter(Boolean).join(' · ');
-}
-
-// A count of terms has no hits to merge.
-const childrenOf = ({step, steps = []}) => steps.filter(child => step !== 'Delegator-CountTerms' || child.step !== 'Delegator-Merge');
-const flatten = (step, depth = 0) => [{step, depth}, ...childrenOf(step).flatMap(child => flatten(child, depth + 1))];
-
-function Waterfall({root}) {
-  const steps = flatten(root);
-  return html`
-    <ol class="waterfall">
-      ${steps.slice(0, MAX_STEPS).map(({step, depth}) => html`
-        <li>
-          <span style=${{paddingLeft: `${depth * 0.8}rem`}}>${stepName(step)}</span>
-          <span class="track">
-            <${Span} start=${step.startUs} length=${step.us} total=${Math.max(1, root.us)} tone=${step.failure ? 'bad' : `phase${depth % 6 + 1}`} />
-          </span>
-          <span class="number">${duration(step.us / 1000)}</span>
-          <small style=${{paddingLeft: `${depth * 0.8}rem`}}>${stepDetails(step)}</small>
-        </li>`)}
-    </ol>
-    ${steps.length > MAX_STEPS && html`<p class="hint">${number(steps.length - MAX_STEPS)} more steps are not shown.</p>`}`;
-}
 
 function queryMembers(mode, query) {
   if (mode === 'text') return {data: [query]};
@@ -76,36 +26,56 @@ function queryMembers(mode, query) {
   }
 }
 
-/** Sends the same request as `elanus search` (SearchCommand), so that both rank alike. */
-function runSearch(dbName, collection, annsFields, {mode, query, filter, limit, consistencyLevel}) {
-  const scalars = [...collection.fields.filter(field => !api.isVector(field)).map(field => field.name), collection.enableDynamicField && '$meta'];
-  const request = {dbName, collectionName: collection.collectionName, outputFields: scalars.filter(Boolean), limit, consistencyLevel, explain: true};
-  const searches = annsFields.map(annsField => ({annsField, filter, ...queryMembers(mode, query)}));
-  return searches.length === 1 ? api.call('entities/search', {...request, ...searches[0]}) : api.call('entities/hybrid_search', {
-    ...request, search: searches.map(each => ({...each, limit: Math.max(limit, MIN_CANDIDATES)})), rerank: {strategy: 'rrf', params: {k: 1}},
-  });
+/** Returns the same request as `elanus search` (SearchCommand) sends, so that both rank alike. */
+function searchRequest(dbName, collection, annsFields, {mode, query, filter, limit, consistencyLevel}) {
+  const target = {dbName, collectionName: collection.collectionName};
+  const output = {limit: Number(limit), outputFields: api.scalarFields(collection), consistencyLevel};
+  const searches = annsFields.map(annsField => ({annsField, ...queryMembers(mode, query), filter}));
+  return searches.length === 1 ? {route: 'entities/search', request: {...target, ...searches[0], ...output}} : {
+    route: 'entities/hybrid_search',
+    request: {...target, search: searches.map(each => ({...each, limit: Math.max(limit, MIN_CANDIDATES)})), rerank: {strategy: 'rrf', params: {k: 1}}, ...output},
+  };
 }
 
 const fieldsForText = collection => collection.fields.filter(field => api.isVector(field) && field.isFunctionOutput).map(field => field.name);
 
-function Results({db, collection, search}) {
+function Results({db, collection, search, session}) {
   const annsFields = search.annsField === HYBRID ? fieldsForText(collection) : [search.annsField];
   const state = useLoad(async () => {
-    const response = await runSearch(db, collection, annsFields, search);
-    response.data = response.data.map(withoutMarkup);
-    return search.mode !== 'text' ? response : findMatches(db, collection, annsFields, search.query, response.data)
-      .then(matches => ({...response, matches}), error => ({...response, hint: `Matches are not highlighted: ${error.message}`}));
+    const call = searchRequest(db, collection, annsFields, search);
+    const {data, explain} = await api.call(call.route, {...call.request, explain: true});
+    const result = {call, explain, hits: data.map(withoutMarkup)};
+    return search.mode !== 'text' ? result : findMatches(db, collection, annsFields, search.query, result.hits)
+      .then(matches => ({...result, matches}), error => ({...result, hint: `Matches are not highlighted: ${error.message}`}));
   }, [search.attempt]);
-  return html`<${Loaded} state=${state}>${({data: hits, explain, matches, hint}) => html`
-    <div class="grid results">
-      <${Card} title="Hits" hint=${hint}><${Hits} db=${db} collection=${collection} hits=${hits} matches=${matches} /><//>
-      <${Card} title="Execution" hint=${annsFields.length > 1 && `Each of ${annsFields.join(', ')} is searched, and the ranks are fused.`}>
-        <${Waterfall} root=${explain} />
+  // The map stays in place from one search to the next, because its sample and projection are expensive.
+  return html`
+    <div class="grid">
+      <${Card} title=${search.question ? `Hits for “${search.question}”` : 'Hits'} hint=${state.data?.hint}>
+        <${Loaded} state=${state}>${({hits, matches}) => html`<${Hits} db=${db} collection=${collection} hits=${hits} matches=${matches} />`}<//>
       <//>
-    </div>`}<//>`;
+      <div>
+        ${plottableFields(collection).length > 0 && html`<${VectorMap} db=${db} collection=${collection} annsField=${search.annsField}
+          hitKeys=${state.data?.hits.map(hit => hit[api.keyField(collection)])} />`}
+        ${state.data && html`
+          <${Explanation} root=${state.data.explain} hint=${annsFields.length > 1 && `Each of ${annsFields.join(', ')} is searched, and the ranks are fused.`} />
+          <${Code} session=${session} collection=${collection} ...${state.data.call} />`}
+      </div>
+    </div>`;
 }
 
-function SearchForm({db, collection, row}) {
+/** The questions of the sample. If `asksFirst`, the first is asked at once. */
+function Questions({current, asksFirst, onAsk}) {
+  const state = useLoad(sampleQuestions, []);
+  useEffect(() => void (state.data && asksFirst && onAsk(state.data[0])), [state.data]);
+  return html`<${Loaded} state=${state}>${questions => html`
+    <div class="choices">
+      ${questions.map(each => html`<button type="button" aria-pressed=${each.text === current} onClick=${() => onAsk(each)}>${each.text}</button>`)}
+    </div>
+    <small>These questions come with their embeddings, and are searched by meaning. Text that you type is searched by keywords.</small>`}<//>`;
+}
+
+function SearchForm({db, collection, row, session}) {
   const fields = collection.fields.filter(api.isVector), forText = fieldsForText(collection);
   const choices = [...(forText.length > 1 ? [HYBRID] : []), ...fields.map(field => field.name)];
   const modesOf = name => (name === HYBRID ? ['text'] : [forText.includes(name) ? 'text' : 'vector', 'row']);
@@ -120,6 +90,8 @@ function SearchForm({db, collection, row}) {
     event.preventDefault();
     setSearch({...form, attempt: (search?.attempt ?? 0) + 1});
   };
+  const ask = ({text, annsField, vector}) =>
+    setSearch({...form, annsField, mode: 'vector', query: JSON.stringify(vector), question: text, attempt: (search?.attempt ?? 0) + 1});
   return html`
     <form class="card" onSubmit=${submit}>
       <div class="toolbar">
@@ -139,19 +111,20 @@ function SearchForm({db, collection, row}) {
         <${Select} label="Consistency" value=${form.consistencyLevel} options=${['Strong', 'Bounded', 'Eventually']}
                    onChange=${consistencyLevel => set({consistencyLevel})} />
       </div>
+      ${isSample(collection) && html`<${Questions} current=${search?.question} asksFirst=${!search} onAsk=${ask} />`}
     </form>
-    ${search && html`<${Results} db=${db} collection=${collection} search=${search} />`}`;
+    ${search && html`<${Results} db=${db} collection=${collection} search=${search} session=${session} />`}`;
 }
 
-function CollectionSearch({db, name, row}) {
+function CollectionSearch({db, name, row, session}) {
   const state = useLoad(() => api.rest('collections/describe', {dbName: db, collectionName: name}), [db, name], 5000);
   if (state.data && !api.isLoaded(state.data)) return html`<${NotLoaded} db=${db} collection=${state.data} />`;
   return html`<${Loaded} state=${state}>${collection => (collection.fields.some(api.isVector)
-    ? html`<${SearchForm} key=${`${collection.collectionID}/${row}`} db=${db} collection=${collection} row=${row} />`
+    ? html`<${SearchForm} key=${`${collection.collectionID}/${row}`} db=${db} collection=${collection} row=${row} session=${session} />`
     : html`<${Empty}>The vectors of this collection are in struct arrays, which the console cannot search.<//>`)}<//>`;
 }
 
-export function Search({params: {db = 'default', name: chosen, row}}) {
+export function Search({params: {db = 'default', name: chosen, row}, session}) {
   const names = useCollectionNames(db);
   const [typed, setTyped] = useState(null);
   const name = chosen ?? names.data?.[0];
@@ -170,6 +143,6 @@ export function Search({params: {db = 'default', name: chosen, row}}) {
       <datalist id="collections">${suggestions.map(each => html`<option value=${each} />`)}</datalist>
     </div>
     ${name === undefined
-      ? html`<${Loaded} state=${names}>${() => html`<${Empty}>This database has no collection to search.<//>`}<//>`
-      : html`<${CollectionSearch} db=${db} name=${name} row=${row} />`}`;
+      ? html`<${Loaded} state=${names}>${() => html`<${Empty}>This database has no collection to search. <a href=${link('collections', {db})}>Load the sample or create one.</a><//>`}<//>`
+      : html`<${CollectionSearch} db=${db} name=${name} row=${row} session=${session} />`}`;
 }

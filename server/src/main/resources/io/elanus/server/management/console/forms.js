@@ -1,0 +1,195 @@
+// The forms that create a collection, and that insert, edit and delete a row.
+
+import {Confirmation} from './actions.js';
+import * as api from './api.js';
+import {Field, Loaded, html, link, useLoad, useState} from './ui.js';
+import {parseExactly, unwrapArray} from './values.js';
+
+const MAX_TEXT_BYTES = 65_535, MAX_KEY_BYTES = 512;
+const TEXT = {dataType: 'VarChar', elementTypeParams: {max_length: MAX_TEXT_BYTES}};
+const SEARCHABLE_TEXT = 'Text with keyword search';
+
+const KEY_TYPES = {
+  Integer: {dataType: 'Int64'},
+  String: {dataType: 'VarChar', elementTypeParams: {max_length: MAX_KEY_BYTES}},
+  Generated: {dataType: 'Int64'},
+};
+
+const FIELD_TYPES = {
+  Text: {...TEXT, nullable: true},
+  [SEARCHABLE_TEXT]: {...TEXT, elementTypeParams: {...TEXT.elementTypeParams, enable_analyzer: true}},
+  Integer: {dataType: 'Int64', nullable: true},
+  Number: {dataType: 'Double', nullable: true},
+  Boolean: {dataType: 'Bool', nullable: true},
+  JSON: {dataType: 'JSON', nullable: true},
+};
+
+const Options = ({name, of}) => html`<select name=${name}>${of.map(option => html`<option>${option}</option>`)}</select>`;
+
+export function CreateCollection({db, onClose}) {
+  const [fieldCount, setFieldCount] = useState(0);
+  const run = async ({collectionName, dim, metricType, keyType, ...inputs}) => {
+    const request = {dbName: db, collectionName};
+    // The server would report success if the existing collection had the same schema.
+    if ((await api.rest('collections/has', request)).has) throw new Error(`The collection ${collectionName} already exists.`);
+    const added = Array.from({length: fieldCount}, (_, i) => [inputs[`field${i}`], inputs[`type${i}`]]).filter(([name]) => name !== '');
+    const searched = added.filter(([, type]) => type === SEARCHABLE_TEXT).map(([name]) => [name, `${name}_keywords`]);
+    const fields = [
+      {fieldName: 'id', isPrimary: true, ...KEY_TYPES[keyType]},
+      {fieldName: 'vector', dataType: 'FloatVector', elementTypeParams: {dim}},
+      ...added.map(([fieldName, type]) => ({fieldName, ...FIELD_TYPES[type]})),
+      ...searched.map(([, fieldName]) => ({fieldName, dataType: 'SparseFloatVector'})),
+    ];
+    const functions = searched.map(([input, name]) => ({name, type: 'BM25', inputFieldNames: [input], outputFieldNames: [name]}));
+    const indexParams = [['vector', metricType], ...searched.map(([, name]) => [name, 'BM25'])]
+      .map(([fieldName, metric]) => ({fieldName, indexType: 'AUTOINDEX', metricType: metric}));
+    await api.rest('collections/create', {...request, indexParams, schema: {fields, functions, autoId: keyType === 'Generated', enableDynamicField: true}});
+    location.assign(link('collection', {db, name: collectionName}));
+  };
+  return html`
+    <${Confirmation} verb="Create" title="Create a collection in ${db}" run=${run} onClose=${onClose}>
+      <${Field} label="Name"><input name="collectionName" required autocomplete="off" /><//>
+      <div class="toolbar">
+        <${Field} label="Dimension"><input name="dim" type="number" min="2" max="32768" required /><//>
+        <${Field} label="Metric"><${Options} name="metricType" of=${['COSINE', 'L2', 'IP']} /><//>
+        <${Field} label="Primary key"><${Options} name="keyType" of=${Object.keys(KEY_TYPES)} /><//>
+      </div>
+      ${Array.from({length: fieldCount}, (_, i) => html`
+        <div class="toolbar">
+          <${Field} label="Field ${i + 1}" wide><input name="field${i}" autocomplete="off" /><//>
+          <${Field} label="Type"><${Options} name="type${i}" of=${Object.keys(FIELD_TYPES)} /><//>
+        </div>`)}
+      <p><button type="button" onClick=${() => setFieldCount(fieldCount + 1)}>Add a field</button></p>
+      <small>The dimension is that of your embedding model. Each row has an id and a vector, and may have keys beyond its fields.</small>
+    <//>`;
+}
+
+const isText = field => ['VarChar', 'Text', 'Timestamptz', 'Geometry'].includes(field.type);
+const isOptional = field => field.nullable || field.defaultValue !== undefined;
+
+/** Returns the content of a field's input. Text is edited as it is, and everything else as JSON. */
+function textOf(field, value) {
+  if (value === null || value === undefined) return '';
+  if (isText(field) || (['JSON', 'Int64'].includes(field.type) && typeof value === 'string')) return value;
+  return JSON.stringify(field.type === 'Array' ? unwrapArray(value) : value);
+}
+
+function parseInput(label, text) {
+  try {
+    return parseExactly(text);
+  } catch (error) {
+    throw error instanceof SyntaxError ? new Error(`${label} must be JSON: ${error.message}`) : error;
+  }
+}
+
+function valueOf(field, text) {
+  if (isText(field)) return text === '' && field.nullable ? null : text;
+  if (text.trim() === '') return null;
+  const value = parseInput(field.name, text);
+  // The REST API parses a string in a JSON field, so the text is stored exactly as it was typed.
+  return field.type === 'JSON' ? text : value;
+}
+
+/** Returns the entries of the JSON object `text` that differ from those of `before`. */
+function changedDynamicKeys(fields, before, text) {
+  const after = parseInput('The dynamic keys', text.trim() || '{}');
+  if (!/^\s*({|$)/.test(text)) throw new Error('The dynamic keys must be a JSON object, such as {"color": "red"}.');
+  const clash = fields.find(field => Object.hasOwn(after, field.name));
+  if (clash) throw new Error(`${clash.name} is a field, and cannot be a dynamic key.`);
+  const removed = Object.keys(before).find(name => !Object.hasOwn(after, name));
+  if (removed !== undefined) throw new Error(`An update cannot remove the key ${JSON.stringify(removed)}. Set it to null instead.`);
+  return Object.entries(after).filter(([name, value]) => !Object.hasOwn(before, name) || JSON.stringify(value) !== JSON.stringify(before[name]));
+}
+
+/** Returns the partition of a row by bisection, because an update must name it and no response has it. */
+async function findPartition(db, collection, key) {
+  if (collection.partitionsNum === 1 || collection.fields.some(field => field.partitionKey)) return undefined;
+  const request = {dbName: db, collectionName: collection.collectionName};
+  let names = await api.rest('partitions/list', request);
+  while (names.length > 1) {
+    const half = names.slice(0, names.length >> 1);
+    const found = await api.rest('entities/query',
+      {...request, ...api.keyFilter(collection, [key]), partitionNames: half, outputFields: [api.keyField(collection)], consistencyLevel: 'Strong'});
+    names = found.length > 0 ? half : names.slice(half.length);
+  }
+  return names[0];
+}
+
+async function insert(db, collection, row) {
+  const key = row[api.keyField(collection)], text = key?.rawJSON ?? key;
+  // By default, the server would store both rows.
+  if (key !== undefined && (await api.getRows(db, collection, [text], [api.keyField(collection)])).length > 0) {
+    throw new Error(`A row with the primary key ${text} already exists. Edit it instead.`);
+  }
+  const {insertCount} = await api.rest('entities/insert', {dbName: db, collectionName: collection.collectionName, data: [row]});
+  if (insertCount === 0) throw new Error('The row was skipped, because its primary key exists.');
+}
+
+/** Sends only `changes`, so that all other values stay exactly as they are stored, even if another client has changed them. */
+async function update(db, collection, key, changes) {
+  const keyName = api.keyField(collection);
+  // A partial update of a deleted row would insert another.
+  if ((await api.getRows(db, collection, [key], [keyName])).length === 0) throw new Error('The row no longer exists.');
+  const {upsertCount} = await api.rest('entities/upsert', {
+    dbName: db, collectionName: collection.collectionName, partitionName: await findPartition(db, collection, key), partialUpdate: true,
+    data: [{...changes, [keyName]: key}],
+  });
+  if (upsertCount === 0) throw new Error("The row was not changed, because its version does not satisfy the collection's version rule.");
+}
+
+function Input({field, value, isRequired, onInput}) {
+  const dimension = api.isVector(field) && api.dimensionOf(field);
+  const label = html`${field.name} <span class="type">${field.type}${dimension ? ` (${dimension})` : ''}</span>`;
+  const placeholder = dimension ? '[0.1, 0.2, …]' : {Bool: 'true or false', Array: '[…]', SparseFloatVector: '{"3": 0.5}'}[field.type];
+  return html`
+    <${Field} label=${label}>
+      <textarea name=${field.name} rows=${value.length > 50 ? 3 : 1} spellcheck=${false} value=${value} placeholder=${placeholder}
+                required=${isRequired} onInput=${event => onInput(event.target.value)} />
+    <//>`;
+}
+
+/** Inserts a row, or edits the one with the primary key `rowKey`. */
+export function RowForm({db, collection, rowKey, onClose}) {
+  const isNew = rowKey === undefined;
+  const all = [...collection.fields, ...collection.structFields];
+  const editable = all.filter(field => !field.isFunctionOutput && !(field.primaryKey && (field.autoId || !isNew)));
+  const stored = useLoad(async () => {
+    const outputFields = [...editable.map(field => field.name), ...(collection.enableDynamicField ? ['$meta'] : [])];
+    const [row] = isNew ? [{}] : await api.getRows(db, collection, [rowKey], outputFields, parseExactly);
+    if (!row) throw new Error('The row no longer exists.');
+    return {row, dynamic: Object.fromEntries(Object.entries(row).filter(([name]) => !all.some(field => field.name === name)))};
+  }, []);
+  const [edits, setEdits] = useState(new Map());
+  const [dynamicText, setDynamicText] = useState();
+  const run = async () => {
+    if (!stored.data) throw new Error('The row has not been read.');
+    const changes = Object.fromEntries([
+      ...editable.filter(({name}) => edits.has(name) && !(isNew && edits.get(name) === '')).map(field => [field.name, valueOf(field, edits.get(field.name))]),
+      ...(dynamicText === undefined ? [] : changedDynamicKeys(all, stored.data.dynamic, dynamicText)),
+    ]);
+    if (isNew) await insert(db, collection, changes);
+    else if (Object.keys(changes).length > 0) await update(db, collection, rowKey, changes);
+  };
+  const inputs = ({row, dynamic}) => html`
+    ${editable.map(field => html`
+      <${Input} field=${field} value=${edits.get(field.name) ?? textOf(field, Object.hasOwn(row, field.name) ? row[field.name] : null)}
+                isRequired=${isNew && !isOptional(field)} onInput=${text => setEdits(previous => new Map(previous).set(field.name, text))} />`)}
+    ${collection.enableDynamicField && html`
+      <${Field} label="Dynamic keys">
+        <textarea name="$meta" rows="3" spellcheck=${false} placeholder=${'{"color": "red"}'} onInput=${event => setDynamicText(event.target.value)}
+                  value=${dynamicText ?? (Object.keys(dynamic).length > 0 ? JSON.stringify(dynamic, null, 2) : '')} />
+      <//>`}
+    ${!isNew && collection.autoId && html`<small>The row receives a new primary key, because this collection generates them.</small>`}`;
+  return html`
+    <${Confirmation} verb=${isNew ? 'Insert' : 'Save'} title=${isNew ? 'Insert a row' : `Edit row ${rowKey}`} run=${run} onClose=${onClose}>
+      <${Loaded} state=${stored}>${inputs}<//>
+    <//>`;
+}
+
+export function DeleteRow({db, collection, rowKey, onClose}) {
+  const run = () => api.rest('entities/delete', {dbName: db, collectionName: collection.collectionName, ...api.keyFilter(collection, [rowKey])});
+  return html`
+    <${Confirmation} verb="Delete" name="row ${rowKey}" isDestructive run=${run} onClose=${onClose}>
+      <p>The row is deleted from ${db}.${collection.collectionName} for all clients.</p>
+    <//>`;
+}
