@@ -9,7 +9,8 @@ import java.lang.annotation.Target;
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.RECORD_COMPONENT, ElementType.PARAMETER, ElementType.FIELD})
 public @interface Key {
-  /// The [#doc] of a setting that exists for tests. It is not documented, and may change.
+  /// The [#doc] of a setting that only tests and launchers set. It is not in the settings
+  /// reference, and may change.
   String INTERNAL = "";
 
   /// The name of the setting, for example `common.gracefulTime`.

@@ -60,14 +60,14 @@ public record ClusterConfig(
                 "Maximum time that a cluster process spends after SIGTERM on finishing requests and"
                     + " handing over its channels, segments and leadership.")
         Duration gracefulStopTimeout,
+    // The highest cluster version that this process supports, and the version of a new deployment.
+    // Tests lower it to act as an older release.
     @Key(
             value = "elanus.cluster.maxVersion",
             min = "" + ClusterVersion.INITIAL,
             max = "" + ClusterVersion.LATEST,
             defaultValue = "" + ClusterVersion.LATEST,
-            doc =
-                "Highest cluster version that this process supports, and the version of a new"
-                    + " deployment. Lower it to create one that an older release can use.")
+            doc = Key.INTERNAL)
         int maxVersion) {
 
   /// Returns the host that this process publishes in its session.

@@ -29,23 +29,22 @@ public record ServerConfig(
                 "TLS mode of the management port: 0 for plaintext, 1 for TLS, 2 for mutual TLS. It uses"
                     + " the files in `tls.*`. Health checks and metrics remain available in plaintext.")
         int managementTlsMode,
+    // The size at which the embedded WAL rolls over to a new segment file. On a small disk, it is
+    // lowered to 1/256 of the disk.
     @Key(
             value = "wal.segmentSize",
             max = "1024",
             defaultValue = "64",
             unit = "MB",
-            doc =
-                "Size at which the embedded WAL rolls over to a new segment file. On a small disk, it is"
-                    + " lowered to 1/256 of the disk.")
+            doc = Key.INTERNAL)
         int walSegmentMb,
+    // Several QueryNodes in a standalone server exercise replicas and resource groups.
     @Key(
             value = "elanus.standalone.queryNodes",
             min = "1",
             max = "64",
             defaultValue = "1",
-            doc =
-                "Number of QueryNodes in a standalone server. Use several to try replicas and"
-                    + " resource groups without a cluster.")
+            doc = Key.INTERNAL)
         int queryNodes,
     @Key(
             value = "elanus.storage.forceStart",
@@ -55,14 +54,14 @@ public record ServerConfig(
                     + " together. What the metadata does not describe becomes inaccessible, and"
                     + " unreferenced objects are kept from then on. In a file or a variable, its value is not true but the current date in UTC, such as 2027-01-31, so that it expires.")
         boolean forceStart,
+    // The time for which a large forward step of the system clock is reported and ignored. 0
+    // follows every step at once, as on systems other than Linux.
     @Key(
             value = "elanus.clock.stepProbation",
             min = "0",
             unit = "s",
             defaultValue = "5m",
-            doc =
-                "Time for which a forward step of the system clock by more than 10 seconds is reported"
-                    + " and ignored. 0 follows every step at once, as on systems other than Linux.")
+            doc = Key.INTERNAL)
         Duration stepProbation,
     @Key(
             value = DiskBudget.SETTING,

@@ -19,13 +19,8 @@ public record DataConfig(
             doc =
                 "Maximum number of concurrent compactions. Additional ones start only for other collections, when the running ones are slow.")
         int compactionThreads,
-    @Key(
-            value = "dataNode.queueLength",
-            defaultValue = "1024",
-            doc =
-                "Maximum number of queued tasks of each kind. Further tasks are rejected with"
-                    + " TOO_MANY_REQUESTS.")
-        int queueLength,
+    // The number of queued tasks of each kind beyond which tasks fail with TOO_MANY_REQUESTS.
+    @Key(value = "dataNode.queueLength", defaultValue = "1024", doc = Key.INTERNAL) int queueLength,
     @Key(
             value = "dataNode.import.maxImportFileSizeInGB",
             defaultValue = "16",

@@ -51,6 +51,7 @@ import org.slf4j.LoggerFactory;
 /// Confined to the coordinator's data loop.
 public final class IndexBuilds {
   private static final Logger log = LoggerFactory.getLogger(IndexBuilds.class);
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
   private static final Duration MAX_RETRY_DELAY = Duration.ofMinutes(1);
 
   /// A rebuild is not urgent, and an attempt on a DataNode of an older release costs a whole build.
@@ -98,7 +99,7 @@ public final class IndexBuilds {
     this.listener = listener;
     this.onFileReplaced = onFileReplaced;
     this.scans = new Coalescer<>(deps.loop(), deps.segments()::recordCount, this::plan);
-    ExponentialBackoff backoff = new ExponentialBackoff(config.retryDelay(), MAX_RETRY_DELAY);
+    ExponentialBackoff backoff = new ExponentialBackoff(RETRY_DELAY, MAX_RETRY_DELAY);
     int slots = config.tasksPerNode();
     this.builds =
         new TaskKind(
@@ -114,7 +115,7 @@ public final class IndexBuilds {
             /* slots= */ 1,
             /* maxSlots= */ 1,
             config.timeout(),
-            new ExponentialBackoff(config.retryDelay(), MAX_REBUILD_DELAY),
+            new ExponentialBackoff(RETRY_DELAY, MAX_REBUILD_DELAY),
             builds);
   }
 

@@ -10,7 +10,6 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.RetryPolicy;
-import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.meta.DeltaLogMeta;
@@ -87,7 +86,6 @@ final class DelegatorSession {
   private final DataLoop loop;
   private final ServiceRegistry<DelegatorService> delegators;
   private final Duration timeout;
-  private final ExponentialBackoff backoff;
   private final VChannel vchannel;
   private final int replica;
   private final Runnable onCallFinished;
@@ -144,7 +142,6 @@ final class DelegatorSession {
     this.loop = loop;
     this.delegators = delegators;
     this.timeout = config.channelTimeout();
-    this.backoff = config.backoff();
     this.vchannel = vchannel;
     this.replica = replica;
     this.needsDiscovery = mayBeServing;
@@ -543,7 +540,7 @@ final class DelegatorSession {
   private void onFailure(String description, DbException error) {
     failures++;
     failureReason = ErrorText.ofLoad(error);
-    notBeforeNanos = loop.nanoTime() + backoff.delayAfterFailures(failures).toNanos();
+    notBeforeNanos = loop.nanoTime() + LoadContext.BACKOFF.delayAfterFailures(failures).toNanos();
     if (RetryPolicy.isWorthLogging(failures)) {
       log.atWarn()
           .addKeyValue("call", description)

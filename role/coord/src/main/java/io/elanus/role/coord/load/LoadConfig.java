@@ -2,7 +2,6 @@ package io.elanus.role.coord.load;
 
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Key;
-import io.elanus.base.time.ExponentialBackoff;
 import java.time.Duration;
 
 /// Settings of collection loading in the coordinator.
@@ -23,25 +22,6 @@ public record LoadConfig(
                 "Timeout for watching a shard or updating its view, after which the call is"
                     + " retried.")
         Duration channelTimeout,
-    @Key(
-            value = "queryCoord.loadsPerNode",
-            defaultValue = "8",
-            doc = "Maximum number of concurrent segment loads per QueryNode.")
-        int loadsPerNode,
-    @Key(
-            value = "queryCoord.retryInterval",
-            unit = "ms",
-            defaultValue = "100ms",
-            doc =
-                "Initial delay before a failed call is retried. Doubles up to"
-                    + " queryCoord.retryMaxInterval.")
-        Duration retryDelay,
-    @Key(
-            value = "queryCoord.retryMaxInterval",
-            unit = "ms",
-            defaultValue = "10s",
-            doc = "Maximum delay between retries of a failed call.")
-        Duration maxRetryDelay,
     @Key(
             value = "queryCoord.checkInterval",
             unit = "ms",
@@ -69,13 +49,9 @@ public record LoadConfig(
             defaultValue = "256",
             doc = "Size of a collection's flushed segments above which it stays open while idle.")
         long maxIdleMb,
-    @Key(
-            value = "elanus.idle.maxOpenedAtStart",
-            min = "0",
-            defaultValue = "32",
-            doc =
-                "Number of loaded collections up to which a starting coordinator opens all of them."
-                    + " If there are more, those that may be closed are opened by their first read.")
+    // With more loaded collections than this, a starting coordinator leaves those that may be
+    // closed to be opened by their first read.
+    @Key(value = "elanus.idle.maxOpenedAtStart", min = "0", defaultValue = "32", doc = Key.INTERNAL)
         int maxOpenedAtStart,
     @Key(
             value = "elanus.queryCoord.smallCollectionMb",
@@ -84,8 +60,4 @@ public record LoadConfig(
             doc = Key.INTERNAL)
         long smallCollectionMb) {
   public static final LoadConfig DEFAULT = ConfigBinder.defaults(LoadConfig.class);
-
-  ExponentialBackoff backoff() {
-    return new ExponentialBackoff(retryDelay, maxRetryDelay);
-  }
 }

@@ -14,6 +14,7 @@ import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.ServiceRegistry;
+import java.time.Duration;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntSupplier;
@@ -27,6 +28,13 @@ import org.slf4j.LoggerFactory;
 final class LoadContext {
   private static final Logger log = LoggerFactory.getLogger(LoadContext.class);
 
+  /// The delays between the retries of a failed call to a QueryNode or a delegator.
+  static final ExponentialBackoff BACKOFF =
+      new ExponentialBackoff(Duration.ofMillis(100), Duration.ofSeconds(10));
+
+  /// The number of concurrent segment loads on one QueryNode.
+  private static final int LOADS_PER_NODE = 8;
+
   final DataLoop loop;
   final CatalogView catalog;
   final DataCoord dataCoord;
@@ -39,7 +47,6 @@ final class LoadContext {
   final Predicate<CollectionId> isBeingAltered;
 
   final LoadConfig config;
-  final ExponentialBackoff backoff;
   final LoadSlots slots;
   final LoadSlots followerSlots;
   final Coalescer<ShardLoad> steps;
@@ -79,9 +86,8 @@ final class LoadContext {
     this.replicaNodes = replicaNodes;
     this.isBeingAltered = isBeingAltered;
     this.config = config;
-    this.backoff = config.backoff();
     this.penalties = new NodePenalties(loop::nanoTime);
-    this.slots = new LoadSlots(config.loadsPerNode(), ShardLoad::onSlotReleased);
+    this.slots = new LoadSlots(LOADS_PER_NODE, ShardLoad::onSlotReleased);
     this.followerSlots = new LoadSlots(FollowerStart.PER_NODE, ShardLoad::stepNow);
     this.steps = new Coalescer<>(loop, ShardLoad::segmentCount, ShardLoad::stepNow);
     this.topology = new NodeTopology(this);

@@ -315,7 +315,7 @@ final class SegmentLoadScheduler {
     if (!isCorruption(error) && error.code() != ErrorCode.MEMORY_LIMIT_EXCEEDED) {
       loadContext.penalties.recordFailure(copy.node()); // Other segments would fail there too.
     }
-    Duration delay = loadContext.backoff.delayAfterFailures(count);
+    Duration delay = LoadContext.BACKOFF.delayAfterFailures(count);
     distribution.failures.put(
         copy,
         new LoadFailure(count, error, loadContext.loop.nanoTime() + delay.toNanos(), skipped));
@@ -383,7 +383,7 @@ final class SegmentLoadScheduler {
             Repeat.untilDone(
                 loadContext.loop.scheduler(),
                 "releasing segments " + segments + " on node " + node,
-                loadContext.backoff::delayAfterFailures,
+                LoadContext.BACKOFF::delayAfterFailures,
                 () -> tryRelease(node, segments)),
             (_, _) -> {
               segments.forEach(segment -> distribution.onReleased(segment, node));

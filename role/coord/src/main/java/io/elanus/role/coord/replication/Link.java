@@ -287,12 +287,7 @@ final class Link implements LogSession.Owner {
         IntStream.range(0, positions.size())
             .mapToObj(i ->
                 new LogFollower(
-                    deps,
-                    epochWork,
-                    deps.pchannels().get(i),
-                    positions.get(i),
-                    shared.config().linger(),
-                    this::step))
+                    deps, epochWork, deps.pchannels().get(i), positions.get(i), this::step))
             .toList();
     health.observe(logs);
   }

@@ -19,6 +19,10 @@ final class LogFollower {
   private static final long POLL_WAIT_MS = 5_000;
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
+  /// The minimum time between two polls, in which writes accumulate. A batch costs much more than a
+  /// row, so a shorter time would reduce the lag but use more CPU.
+  private static final Duration LINGER = Duration.ofMillis(100);
+
   private final ReplicationDeps deps;
   private final CallContext caller;
   private final PChannel pchannel;
@@ -34,14 +38,11 @@ final class LogFollower {
   private volatile long confirmedUntilMs;
 
   /// Starts following the log until `caller` is cancelled.
-  ///
-  /// @param linger the minimum time between two polls, in which writes accumulate
   LogFollower(
       ReplicationDeps deps,
       CallContext caller,
       PChannel pchannel,
       LinkProgress.Position start,
-      Duration linger,
       Runnable onChange) {
     this.deps = deps;
     this.caller = caller;
@@ -58,7 +59,7 @@ final class LogFollower {
         Repeat.untilDone(
             deps.loop().scheduler(),
             "polling the log of " + pchannel,
-            failures -> failures == 0 ? linger : RETRY_DELAY,
+            failures -> failures == 0 ? LINGER : RETRY_DELAY,
             () -> poll(POLL_WAIT_MS).thenApply(_ -> false));
     caller.cancellation().onCancel(following::completeExceptionally);
   }

@@ -36,14 +36,7 @@ public record DataCoordConfig(
               doc =
                   "Timeout of an index build. A build that exceeds it is cancelled and counts"
                       + " as a failed attempt.")
-          Duration timeout,
-      @Key(
-              value = "dataCoord.index.retryPause",
-              unit = "s",
-              defaultValue = "1s",
-              doc =
-                  "Initial delay before a failed index build is retried. Doubles up to one minute.")
-          Duration retryDelay) {}
+          Duration timeout) {}
 
   /// Settings of compaction.
   public record Compaction(
@@ -87,12 +80,13 @@ public record DataCoordConfig(
                   "Number of a shard's delta logs above which they are matched against its segments"
                       + " without waiting for the retention time.")
           int maxDeltas,
+      // The delay between a flush and the check for segments to compact.
       @Key(
               value = "dataCoord.compaction.checkDelay",
               min = "0",
               unit = "s",
               defaultValue = "5s",
-              doc = "Delay between a flush and the check for segments to compact.")
+              doc = Key.INTERNAL)
           Duration checkDelay,
       @Key(
               value = "elanus.compaction.retention",

@@ -12,13 +12,9 @@ public record AccessConfig(
             defaultValue = "false",
             doc = "Whether clients must authenticate and are subject to RBAC.")
         boolean authorizationEnabled,
-    @Key(
-            value = "elanus.security.privatePassword",
-            defaultValue = "",
-            doc =
-                "A random password of at least 32 characters for root, which is never stored."
-                    + " While it is set, root's default password is rejected. The Python"
-                    + " package and `elanus-process` set it.")
+    // A random password for root, which the Python package and elanus-process set and which is
+    // never stored. While it is set, the default password of root is rejected.
+    @Key(value = "elanus.security.privatePassword", defaultValue = "", doc = Key.INTERNAL)
         String privatePassword,
     @Key(
             value = "common.security.defaultRootPassword",
