@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 /// no running task gets a spare thread, so the operating system gives it time slices however long
 /// the other tasks run. A tenant gets only a few of the spare threads.
 ///
-/// While a task waits for the disk (see [DiskWait]), a *substitute* thread runs other tasks in its
-/// place. Without such waits, no substitute is ever started.
+/// While a task waits for the disk (see [DiskWait]), a *compensation thread* runs other tasks in
+/// its place, as in a `ForkJoinPool`. Without such waits, none is ever started.
 ///
 /// Thread-safe.
 public final class FairPool implements AutoCloseable {
@@ -51,20 +51,20 @@ public final class FairPool implements AutoCloseable {
     }
   }
 
-  /// Counts the regular and substitute threads that wait for the disk.
+  /// Counts the regular and compensation threads that wait for the disk.
   private final class DiskWaits implements DiskWait.Listener {
     @Override
     public void onWaitStarted() {
       synchronized (FairPool.this) {
         blocked++;
-        if (waiting.isEmpty() || !needsSubstitute()) {
+        if (waiting.isEmpty() || !needsCompensation()) {
           return;
         }
-        substitutes.busy++;
+        compensation.busy++;
       }
-      if (!Tasks.tryExecute(substitutes.pool, () -> drain(substitutes, take(substitutes)))) {
+      if (!Tasks.tryExecute(compensation.pool, () -> drain(compensation, take(compensation)))) {
         synchronized (FairPool.this) {
-          substitutes.busy--; // The pool is closed. The regular threads drain the queues.
+          compensation.busy--; // The pool is closed. The regular threads drain the queues.
         }
       }
     }
@@ -78,7 +78,7 @@ public final class FairPool implements AutoCloseable {
   }
 
   private final Workers regular;
-  private final Workers substitutes;
+  private final Workers compensation;
   private final DiskWaits diskWaits = new DiskWaits();
   private final Workers spare;
   private final Threads source;
@@ -89,7 +89,7 @@ public final class FairPool implements AutoCloseable {
   private final Shares runningByTenant = new Shares();
   private final Shares sparesByTenant = new Shares();
 
-  /// The number of regular and substitute threads that wait for the disk.
+  /// The number of regular and compensation threads that wait for the disk.
   private int blocked;
 
   /// Creates a pool of `size` regular threads that queues up to `queueBound` tasks per lane.
@@ -97,7 +97,7 @@ public final class FairPool implements AutoCloseable {
     this(threads, name, size, queueBound, /* remoteWaits= */ 0, SPARES_PER_TENANT);
   }
 
-  /// Creates a pool with substitutes for `remoteWaits` further threads, which wait for a remote
+  /// Creates a pool with compensation for `remoteWaits` further threads, which wait for a remote
   /// store, and with up to `sparesPerTenant` spare threads for each tenant.
   public FairPool(
       Threads threads,
@@ -108,9 +108,9 @@ public final class FairPool implements AutoCloseable {
       int sparesPerTenant) {
     this.regular = new Workers(threads.pool(name, size, size));
     this.spare = new Workers(threads.pool(name + "/spare", SPARE_THREADS, SPARE_THREADS));
-    int maxSubstitutes = Math.max(size, SPARE_THREADS) + remoteWaits;
-    this.substitutes =
-        new Workers(threads.pool(name + "/substitute", maxSubstitutes, maxSubstitutes));
+    int maxCompensation = Math.max(size, SPARE_THREADS) + remoteWaits;
+    this.compensation =
+        new Workers(threads.pool(name + "/compensation", maxCompensation, maxCompensation));
     this.source = threads;
     this.queueBound = queueBound;
     this.sparesPerTenant = sparesPerTenant;
@@ -152,8 +152,8 @@ public final class FairPool implements AutoCloseable {
     if (regular.idle() > 0) {
       return regular;
     }
-    if (waiting.isEmpty() && needsSubstitute()) {
-      return substitutes;
+    if (waiting.isEmpty() && needsCompensation()) {
+      return compensation;
     }
     return isStarved(key) && mayTakeSpare(key.tenant()) && spare.idle() > 0 ? spare : null;
   }
@@ -174,8 +174,8 @@ public final class FairPool implements AutoCloseable {
     }
   }
 
-  private boolean needsSubstitute() {
-    return substitutes.busy < blocked && substitutes.idle() > 0;
+  private boolean needsCompensation() {
+    return compensation.busy < blocked && compensation.idle() > 0;
   }
 
   /// Runs `body` if a regular thread is idle, and returns whether one was.
@@ -248,7 +248,7 @@ public final class FairPool implements AutoCloseable {
     Task task = waiting.poll(tenant -> runningByTenant.of(tenant) == 0, _ -> true);
     if (task == null && workers == spare) {
       task = waiting.poll(this::mayTakeSpare, this::isStarved);
-    } else if (task == null && (workers == regular || substitutes.busy <= blocked)) {
+    } else if (task == null && (workers == regular || compensation.busy <= blocked)) {
       task = pollNextTenant();
     }
     if (task == null) {
@@ -282,7 +282,7 @@ public final class FairPool implements AutoCloseable {
 
   /// Returns the number of tasks that run or wait.
   public synchronized int pendingTasks() {
-    return regular.busy + substitutes.busy + spare.busy + queued();
+    return regular.busy + compensation.busy + spare.busy + queued();
   }
 
   /// Returns the clock by which tasks measure their time slices.
@@ -298,7 +298,7 @@ public final class FairPool implements AutoCloseable {
   @Override
   public void close() {
     regular.pool.close();
-    substitutes.pool.close();
+    compensation.pool.close();
     spare.pool.close();
   }
 }

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// Immutable.
 final class EvictionPolicy {
   /// The number of an unreachable peer's substitutes that a process tries.
-  private static final int MAX_WITNESSES = 3;
+  private static final int MAX_PROBED_SUBSTITUTES = 3;
 
   private static final int MAX_REASONS = 3;
 
@@ -151,11 +151,11 @@ final class EvictionPolicy {
   private boolean isBlamed(Member suspect, Problem problem) {
     return substitutesOf(suspect)
         .filter(other -> {
-          State witnessed = stateFor(other, suspect, problem);
+          State observed = stateFor(other, suspect, problem);
           return switch (problem.state) {
-            case UNREACHABLE -> witnessed == State.FAST || witnessed == State.REACHABLE;
-            case SLOW -> witnessed == State.FAST;
-            case STALLED, FAILING, FAST, REACHABLE -> witnessed == null;
+            case UNREACHABLE -> observed == State.FAST || observed == State.REACHABLE;
+            case SLOW -> observed == State.FAST;
+            case STALLED, FAILING, FAST, REACHABLE -> observed == null;
           };
         })
         .anyMatch(other ->
@@ -276,7 +276,7 @@ final class EvictionPolicy {
         substitutesOf(each.peer)
             .map(HealthReport::subjectOf)
             .sorted(Comparator.comparing(other -> stateOf(self, other) == each.state))
-            .limit(MAX_WITNESSES)
+            .limit(MAX_PROBED_SUBSTITUTES)
             .forEach(disputed::add);
       }
     }

@@ -32,15 +32,15 @@ import org.jspecify.annotations.Nullable;
 /// The protocol is described in docs/internals/membership.md.
 ///
 /// Every change that a client can observe passes through a coordinator, a StreamingNode and a
-/// proxy. A process without a valid session asks all such *witnesses* that it knows to
-/// [vouch][#vouch] for it. If all do, nothing has changed behind its back, and nothing will until
-/// the *read leases* that they have thereby granted end.
+/// proxy. A process without a valid session [asks][#vouch] all such *grantors* that it knows for a
+/// *read lease*. If all grant one, nothing has changed behind its back, and nothing will until the
+/// leases end.
 ///
 /// For example, with a TTL of three seconds, etcd fails at 0 s for the processes A and B:
 ///
 /// | Time | Event | A | B |
 /// | --- | --- | --- | --- |
-/// | 2.5 s | A's session lapses, but B's is valid, so B refuses to vouch | `UNAVAILABLE` | `ALIVE` |
+/// | 2.5 s | A's session lapses, but B's is valid, so B refuses a lease | `UNAVAILABLE` | `ALIVE` |
 /// | 2.7 s | B's lapses too, and each grants the other a lease of 1.5 s | `READ_ONLY` | `READ_ONLY` |
 /// | 9.0 s | The last renewal of both leases | | |
 /// | 9.1 s | etcd returns for B alone, which refuses from now on | `READ_ONLY` | `READ_ONLY` |
@@ -52,7 +52,7 @@ public final class Failsafe implements FailsafeService, AutoCloseable {
   /// Limits the harm of processes that have joined beyond a partition, and are therefore not asked.
   public static final Duration MAX_DURATION = Duration.ofMinutes(3);
 
-  private static final Set<Role> WITNESSES =
+  private static final Set<Role> GRANTOR_ROLES =
       Set.of(Role.COORDINATOR, Role.STREAMING_NODE, Role.PROXY);
 
   /// The permitted operations. The state follows from the clock, so that no timer has to be
@@ -61,7 +61,7 @@ public final class Failsafe implements FailsafeService, AutoCloseable {
     /// Its session is valid, and it has granted no lease that still lasts.
     ALIVE,
     /// It has granted a lease although its session is valid again, or holds the leases of all
-    /// witnesses instead of a valid session.
+    /// grantors instead of a valid session.
     READ_ONLY,
     /// It has neither a valid session nor those leases, so its state may be stale.
     UNAVAILABLE
@@ -84,7 +84,7 @@ public final class Failsafe implements FailsafeService, AutoCloseable {
   private long limit;
 
   private @Nullable KeyValue term;
-  private volatile @Nullable KeyValue vouchedTerm;
+  private volatile @Nullable KeyValue leasedTerm;
 
   /// Creates the failsafe of `session`, whose lease lasts for `ttl`.
   ///
@@ -155,9 +155,9 @@ public final class Failsafe implements FailsafeService, AutoCloseable {
   }
 
   /// Returns the condition under which an expired session may be stored again, or null if there is
-  /// none: no coordinator has started since the witnesses last vouched for this process.
+  /// none: no coordinator has started since this process last obtained its read leases.
   public @Nullable Compare resumeCondition() {
-    KeyValue known = vouchedTerm;
+    KeyValue known = leasedTerm;
     return known == null ? null : new Compare.Value(known.key(), known.value());
   }
 
@@ -171,40 +171,41 @@ public final class Failsafe implements FailsafeService, AutoCloseable {
     }
     Vouch request = new Vouch(session.id(), lease.toMillis());
     CallContext context = new CallContext(Deadline.after(clock, lease), "failsafe");
-    List<Member> witnesses = new ArrayList<>(members.all());
-    witnesses.removeIf(it -> it.node().equals(request.node()) || disjoint(it.roles(), WITNESSES));
+    List<Member> grantors = new ArrayList<>(members.all());
+    grantors.removeIf(
+        it -> it.node().equals(request.node()) || disjoint(it.roles(), GRANTOR_ROLES));
     // A lease counts from the request, with a margin for clock drift.
     long until = now + Math.min(limit - now, lease.toNanos() / 10 * 9);
     Invariant.check(
         until - now <= request.durationMs() * 1_000_000, "reads would outlast the requested lease");
     KeyValue askedAt = term;
-    if (!witnesses.isEmpty()) {
-      Futures.allOf(witnesses, witness -> ask(witness, context, request))
+    if (!grantors.isEmpty()) {
+      Futures.allOf(grantors, grantor -> ask(grantor, context, request))
           .thenRun(() -> {
             readableUntil = until;
-            vouchedTerm = askedAt;
+            leasedTerm = askedAt;
           });
     }
   }
 
-  private CompletableFuture<Done> ask(Member witness, CallContext context, Vouch request) {
+  private CompletableFuture<Done> ask(Member grantor, CallContext context, Vouch request) {
     return Futures.call(
-        () -> members.connect(witness, FailsafeService.class).vouch(context, request));
+        () -> members.connect(grantor, FailsafeService.class).vouch(context, request));
   }
 
   @Override
   public synchronized CompletableFuture<Done> vouch(CallContext context, Vouch request) {
-    if (mayVouch(request.node())) {
+    if (mayGrant(request.node())) {
       grantedUntil = Math.max(grantedUntil, clock.nanoTime() + request.durationMs() * 1_000_000);
       // Another thread may have renewed the session and acted before it could see the lease.
-      if (mayVouch(request.node())) {
+      if (mayGrant(request.node())) {
         return CompletableFuture.completedFuture(Done.INSTANCE);
       }
     }
     return CompletableFuture.failedFuture(DbException.of(ErrorCode.SERVICE_NOT_READY));
   }
 
-  private boolean mayVouch(NodeId node) {
+  private boolean mayGrant(NodeId node) {
     return !session.isAlive() && members.contains(node) && isKept.test(node);
   }
 

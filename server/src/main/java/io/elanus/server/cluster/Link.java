@@ -33,8 +33,8 @@ final class Link {
   private static final long PROMPT_NANOS = Duration.ofMillis(300).toNanos();
   private static final long FAST_NANOS = PROMPT_NANOS / 4;
 
-  /// Shorter than it takes to become unreachable, so that a witness of a shared fault falls silent
-  /// before anybody reports it.
+  /// Shorter than it takes to become unreachable, so that a link with a shared fault no longer
+  /// counts as working by the time that anybody reports the fault.
   private static final long EVIDENCE_NANOS = Duration.ofMillis(1_500).toNanos();
 
   private final Clock clock;

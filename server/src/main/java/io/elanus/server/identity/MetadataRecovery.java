@@ -147,11 +147,11 @@ public final class MetadataRecovery {
   /// Rejects the metadata of another deployment, which a recovery would destroy.
   private CompletableFuture<Void> requireOwnOrEmpty() {
     return checkOf(meta)
-        .compare(Set.of(StoreCheck.Witness.OBJECTS))
+        .compare(Set.of(StoreCheck.DataStore.OBJECTS))
         .thenAccept(result -> {
-          StoreIdentity witnessed = result.witnessed().get(StoreCheck.Witness.OBJECTS);
-          if (witnessed != null && !witnessed.equals(StoreIdentity.CORRUPT)) {
-            requireOwn(result.record(), witnessed.id());
+          StoreIdentity inBucket = result.identities().get(StoreCheck.DataStore.OBJECTS);
+          if (inBucket != null && !inBucket.equals(StoreIdentity.CORRUPT)) {
+            requireOwn(result.record(), inBucket.id());
           }
         });
   }
@@ -159,14 +159,14 @@ public final class MetadataRecovery {
   /// The marker of an earlier recovery is far ahead, also if the former cluster has outrun it.
   private CompletableFuture<Boolean> isUpToDate(CheckpointObjects.Name last) {
     return checkOf(meta)
-        .compare(Set.of(StoreCheck.Witness.OBJECTS))
+        .compare(Set.of(StoreCheck.DataStore.OBJECTS))
         .thenCombine(
             meta.get(CheckpointChain.MARKER_KEY),
             (checked, marker) -> {
-              StoreIdentity witnessed = checked.witnessed().get(StoreCheck.Witness.OBJECTS);
+              StoreIdentity inBucket = checked.identities().get(StoreCheck.DataStore.OBJECTS);
               return checked.record().exists()
                   && CheckpointChain.numberOf(marker) >= last.number()
-                  && (witnessed == null || witnessed.generation() <= checked.record().generation());
+                  && (inBucket == null || inBucket.generation() <= checked.record().generation());
             });
   }
 
@@ -262,7 +262,7 @@ public final class MetadataRecovery {
         IdentityRecord.KEY, (_, value) -> IdentityRecord.decode(value).orConfirmed().encode());
     MetaStore copy = new MemoryMetaStore(threads.clock(), threads.timers());
     return putAll(copy, entries)
-        .thenCompose(_ -> checkOf(copy).compare(Set.of(StoreCheck.Witness.values())))
+        .thenCompose(_ -> checkOf(copy).compare(Set.of(StoreCheck.DataStore.values())))
         .whenComplete((_, _) -> copy.close())
         .thenCompose(checked ->
             meta.range(KeyRange.ALL)

@@ -27,14 +27,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class StoreCheck {
-  /// The stores that witness the identity of the metadata.
-  public enum Witness {
+  /// The stores whose contents the metadata describes. Each keeps a copy of its identity.
+  public enum DataStore {
     OBJECTS("the object store"),
     WAL("the WAL");
 
     private final String label;
 
-    Witness(String label) {
+    DataStore(String label) {
       this.label = label;
     }
   }
@@ -64,20 +64,22 @@ public final class StoreCheck {
   /// The outcome of a comparison.
   ///
   /// @param entry the stored [IdentityRecord], if any
-  /// @param witnessed the identities of the compared stores that have one
+  /// @param identities the identities of the compared stores that have one
   /// @param mismatch why the stores do not belong together, or null
   record Result(
-      Optional<KeyValue> entry, Map<Witness, StoreIdentity> witnessed, @Nullable String mismatch) {
+      Optional<KeyValue> entry,
+      Map<DataStore, StoreIdentity> identities,
+      @Nullable String mismatch) {
     IdentityRecord record() {
       return IdentityRecord.of(entry);
     }
   }
 
   /// Returns a future that fails with DATA_INTEGRITY, and a message for the operator, unless
-  /// `witnesses` belong to the metadata.
-  public CompletableFuture<Void> verify(Set<Witness> witnesses) {
-    CompletableFuture<Void> matched = compare(witnesses).thenAccept(this::requireMatch);
-    return witnesses.contains(Witness.OBJECTS)
+  /// `stores` belong to the metadata.
+  public CompletableFuture<Void> verify(Set<DataStore> stores) {
+    CompletableFuture<Void> matched = compare(stores).thenAccept(this::requireMatch);
+    return stores.contains(DataStore.OBJECTS)
         ? matched.thenCompose(_ -> requireNotOlderThanCheckpoint())
         : matched;
   }
@@ -105,19 +107,19 @@ public final class StoreCheck {
         "the metadata is older than its checkpoint in the object store. Nothing was deleted. Check etcd.endpoints and etcd.rootPath, or stop all processes and run 'elanus recover'; see docs/guides/recovery.md");
   }
 
-  /// Returns the witness whose identity is missing or corrupt, provided that the other one vouches
-  /// for the metadata. Blocks.
+  /// Returns the data store whose identity is missing or corrupt, provided that the other one
+  /// matches the metadata. Blocks.
   ///
   /// @throws java.util.concurrent.CompletionException as [#verify] does, for any other mismatch
-  public Optional<Witness> findLostWitness() {
-    Set<Witness> others = EnumSet.allOf(Witness.class);
+  public Optional<DataStore> findStoreWithoutIdentity() {
+    Set<DataStore> others = EnumSet.allOf(DataStore.class);
     Result result = compare(others).join();
-    Optional<Witness> lost =
+    Optional<DataStore> lost =
         others.stream()
             .filter(each ->
                 result.record().isConfirmed()
                     && result
-                        .witnessed()
+                        .identities()
                         .getOrDefault(each, StoreIdentity.CORRUPT)
                         .equals(StoreIdentity.CORRUPT))
             .findFirst();
@@ -131,63 +133,63 @@ public final class StoreCheck {
     return IdentityRecord.of(meta.get(IdentityRecord.KEY).join()).identity();
   }
 
-  /// Reads the metadata before and after the witnesses, whose generations must lie in between.
-  CompletableFuture<Result> compare(Set<Witness> witnesses) {
+  /// Reads the metadata before and after the data stores, whose generations must lie in between.
+  CompletableFuture<Result> compare(Set<DataStore> stores) {
     return meta.get(IdentityRecord.KEY)
         .thenCompose(before ->
-            CompletableFuture.supplyAsync(() -> read(witnesses), blocking)
-                .thenCompose(witnessed ->
+            CompletableFuture.supplyAsync(() -> read(stores), blocking)
+                .thenCompose(identities ->
                     meta.get(IdentityRecord.KEY)
-                        .thenCompose(after -> judge(witnesses, witnessed, before, after))));
+                        .thenCompose(after -> judge(stores, identities, before, after))));
   }
 
-  private Map<Witness, StoreIdentity> read(Set<Witness> witnesses) {
-    Map<Witness, StoreIdentity> found = new EnumMap<>(Witness.class);
-    if (witnesses.contains(Witness.OBJECTS) && objects.get().exists(ObjectKeys.IDENTITY)) {
+  private Map<DataStore, StoreIdentity> read(Set<DataStore> stores) {
+    Map<DataStore, StoreIdentity> found = new EnumMap<>(DataStore.class);
+    if (stores.contains(DataStore.OBJECTS) && objects.get().exists(ObjectKeys.IDENTITY)) {
       String text = new String(objects.get().get(ObjectKeys.IDENTITY), StandardCharsets.US_ASCII);
-      found.put(Witness.OBJECTS, StoreIdentity.parse(text.strip()));
+      found.put(DataStore.OBJECTS, StoreIdentity.parse(text.strip()));
     }
-    if (witnesses.contains(Witness.WAL)) {
-      wal.get().read().ifPresent(identity -> found.put(Witness.WAL, identity));
+    if (stores.contains(DataStore.WAL)) {
+      wal.get().read().ifPresent(identity -> found.put(DataStore.WAL, identity));
     }
     return found;
   }
 
   private CompletableFuture<Result> judge(
-      Set<Witness> witnesses,
-      Map<Witness, StoreIdentity> witnessed,
+      Set<DataStore> stores,
+      Map<DataStore, StoreIdentity> identities,
       Optional<KeyValue> before,
       Optional<KeyValue> after) {
     IdentityRecord record = IdentityRecord.of(after);
     long confirmed = IdentityRecord.of(before).confirmed();
     String mismatch =
-        witnesses.stream()
+        stores.stream()
             .sorted()
-            .map(witness -> mismatch(witness, witnessed.get(witness), record, confirmed))
+            .map(store -> mismatch(store, identities.get(store), record, confirmed))
             .filter(Objects::nonNull)
             .findFirst()
             .orElse(null);
-    StoreIdentity stored = witnessed.get(Witness.OBJECTS);
+    StoreIdentity stored = identities.get(DataStore.OBJECTS);
     if (mismatch == null && stored != null && stored.generation() < confirmed) {
       // A delayed write can set the object back, so only missing segments prove an older bucket.
       String older =
-          olderThan(Witness.OBJECTS.label, stored.generation(), "the metadata", confirmed);
+          olderThan(DataStore.OBJECTS.label, stored.generation(), "the metadata", confirmed);
       return new StoreContents(meta, objects.get(), blocking)
           .lacksSegments()
-          .thenApply(lacks -> new Result(after, witnessed, lacks ? older : null));
+          .thenApply(lacks -> new Result(after, identities, lacks ? older : null));
     }
     // Only a coordinator, which has all stores, gives them their first identity.
-    if (mismatch != null || record.isConfirmed() || witnesses.size() < Witness.values().length) {
-      return CompletableFuture.completedFuture(new Result(after, witnessed, mismatch));
+    if (mismatch != null || record.isConfirmed() || stores.size() < DataStore.values().length) {
+      return CompletableFuture.completedFuture(new Result(after, identities, mismatch));
     }
     return new StoreContents(meta, objects.get(), blocking)
         .mismatchOfNewStores(wal.get()::hasLogs)
-        .thenApply(found -> new Result(after, witnessed, found));
+        .thenApply(found -> new Result(after, identities, found));
   }
 
   private @Nullable String mismatch(
-      Witness witness, @Nullable StoreIdentity found, IdentityRecord record, long confirmed) {
-    String store = witness.label;
+      DataStore dataStore, @Nullable StoreIdentity found, IdentityRecord record, long confirmed) {
+    String store = dataStore.label;
     if (found == null) {
       return confirmed == 0
           ? null
@@ -207,7 +209,7 @@ public final class StoreCheck {
     if (found.generation() > record.generation()) {
       return olderThan("the metadata", record.generation(), store, found.generation());
     }
-    return (standalone || witness == Witness.WAL) && found.generation() < confirmed
+    return (standalone || dataStore == DataStore.WAL) && found.generation() < confirmed
         ? olderThan(store, found.generation(), "the metadata", confirmed)
         : null;
   }

@@ -18,7 +18,7 @@ import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.context.ClusterVersionStore;
 import io.elanus.role.coord.context.MetadataGuard;
 import io.elanus.server.config.NodeSettings;
-import io.elanus.server.identity.StoreCheck.Witness;
+import io.elanus.server.identity.StoreCheck.DataStore;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
 /// other stores.
 ///
 /// In a cluster, a round also writes the [checkpoint][MetadataCheckpointer] before the other
-/// stores. Nothing that the checkpoint needs is therefore deleted, and a witness of a higher
+/// stores. Nothing that the checkpoint needs is therefore deleted, and a data store of a higher
 /// generation shows that it is outdated.
 ///
 /// Thread-safe: `this` guards the scheduling, and rounds do not overlap.
@@ -49,7 +49,7 @@ public final class StoreGuard implements MetadataGuard {
   public static final String COMPONENT = "store/identity";
 
   private static final Logger log = LoggerFactory.getLogger(StoreGuard.class);
-  private static final Set<Witness> ALL = Set.of(Witness.values());
+  private static final Set<DataStore> ALL = Set.of(DataStore.values());
 
   /// Bounds the cost of rounds, and the age up to which a copy of the metadata passes as current.
   private static final Duration PAUSE = Duration.ofMillis(250);
@@ -80,7 +80,7 @@ public final class StoreGuard implements MetadataGuard {
   /// Null in a standalone server.
   private final @Nullable MetadataCheckpointer checkpointer;
 
-  /// Held while the witnesses are written.
+  /// Held while the identities of the data stores are written.
   private final Object writeLock = new Object();
 
   private volatile boolean keepsOrphans = true;
@@ -156,7 +156,7 @@ public final class StoreGuard implements MetadataGuard {
                 .thenCompose(_ -> check.compare(ALL))
                 .thenCompose(result -> establish(result, forced));
           }
-          return verifyEitherWitness()
+          return verifyEitherDataStore()
               .thenRun(this::onCatalogChanged)
               .thenApply(_ -> record.keepsOrphans());
         })
@@ -188,14 +188,14 @@ public final class StoreGuard implements MetadataGuard {
     return settings.coord().segments().gc().forceOrphanRemoval();
   }
 
-  /// Lets a failover proceed while one witness is slow or down. The process has compared both when
-  /// it started, and the first round does so again.
-  private CompletableFuture<Void> verifyEitherWitness() {
+  /// Lets a failover proceed while one data store is slow or down. The process has compared both
+  /// when it started, and the first round does so again.
+  private CompletableFuture<Void> verifyEitherDataStore() {
     CompletableFuture<Void> verdict = new CompletableFuture<>();
     AtomicInteger unanswered = new AtomicInteger(ALL.size());
-    for (Witness witness : Witness.values()) {
+    for (DataStore store : DataStore.values()) {
       check
-          .verify(Set.of(witness))
+          .verify(Set.of(store))
           .whenComplete((_, failure) -> {
             if (failure == null) {
               verdict.complete(null);
@@ -216,7 +216,7 @@ public final class StoreGuard implements MetadataGuard {
     if (overrides) {
       rejectForeignObjects(result);
       log.atWarn().log("starting although {}", result.mismatch());
-      StoreIdentity logs = result.witnessed().get(Witness.WAL);
+      StoreIdentity logs = result.identities().get(DataStore.WAL);
       boolean isForeignWal =
           logs != null && !logs.equals(StoreIdentity.CORRUPT) && logs.id() != result.record().id();
       Reconciliation reconciliation =
@@ -233,7 +233,7 @@ public final class StoreGuard implements MetadataGuard {
   /// The metadata describes none of those objects, so a forced start could only stop their owner.
   /// Unconfirmed metadata is exempt, because an interrupted forced start leaves it behind.
   private static void rejectForeignObjects(StoreCheck.Result result) {
-    StoreIdentity objects = result.witnessed().get(Witness.OBJECTS);
+    StoreIdentity objects = result.identities().get(DataStore.OBJECTS);
     if (result.record().isConfirmed()
         && objects != null
         && !objects.equals(StoreIdentity.CORRUPT)
@@ -247,8 +247,8 @@ public final class StoreGuard implements MetadataGuard {
   private CompletableFuture<Void> advance(StoreCheck.Result result, boolean keeps) {
     IdentityRecord old = result.record();
     long highest = old.generation();
-    for (StoreIdentity witnessed : result.witnessed().values()) {
-      highest = Math.max(highest, witnessed.generation());
+    for (StoreIdentity identity : result.identities().values()) {
+      highest = Math.max(highest, identity.generation());
     }
     // Following the clock keeps two copies of a directory from reaching the same generation.
     long generation = Math.max(highest + 1, threads.clock().wallMs());
@@ -259,7 +259,7 @@ public final class StoreGuard implements MetadataGuard {
         .thenCompose(revision -> checkpointUnlessRecovered().thenApply(_ -> revision))
         .thenApplyAsync(
             revision -> {
-              writeWitnesses(next, result.witnessed().containsKey(Witness.OBJECTS));
+              writeIdentities(next, result.identities().containsKey(DataStore.OBJECTS));
               version.onStored(stored);
               return revision;
             },
@@ -295,7 +295,7 @@ public final class StoreGuard implements MetadataGuard {
         });
   }
 
-  private void writeWitnesses(IdentityRecord record, boolean hasObject) {
+  private void writeIdentities(IdentityRecord record, boolean hasObject) {
     StoreIdentity identity = record.identity();
     byte[] text = (identity + "\n").getBytes(StandardCharsets.US_ASCII);
     synchronized (writeLock) {

@@ -19,7 +19,7 @@ import io.elanus.server.config.StartupException;
 import io.elanus.server.identity.FormatCheck;
 import io.elanus.server.identity.SemanticsCheck;
 import io.elanus.server.identity.StoreCheck;
-import io.elanus.server.identity.StoreCheck.Witness;
+import io.elanus.server.identity.StoreCheck.DataStore;
 import io.elanus.server.identity.StoreGuard;
 import io.elanus.server.rpc.GrpcConnector;
 import io.elanus.server.rpc.InternalAuth;
@@ -209,7 +209,9 @@ public final class ClusterNode extends ServerNode {
             storage::objects,
             runtime.threads().blocking("store/check"),
             /* standalone= */ false);
-    await(check.verify(usesWal ? Set.of(Witness.values()) : Set.of(Witness.OBJECTS)), "the stores");
+    await(
+        check.verify(usesWal ? Set.of(DataStore.values()) : Set.of(DataStore.OBJECTS)),
+        "the stores");
     if (usesWal) {
       Runnable semantics = () -> SemanticsCheck.run(storage.objects(), id);
       await(CompletableFuture.runAsync(semantics, Runnable::run), "the object store");

@@ -75,7 +75,7 @@ public record OpenStorageBackends(
               stores::objects,
               Runnable::run,
               /* standalone= */ true)
-          .verify(Set.of(StoreCheck.Witness.values()))
+          .verify(Set.of(StoreCheck.DataStore.values()))
           .join();
     } catch (CompletionException e) {
       Throwable cause = Futures.unwrap(e);

@@ -24,7 +24,7 @@ import io.elanus.engine.storage.object.ObjectVerifier.Format;
 import io.elanus.role.coord.scrub.DataFile;
 import io.elanus.role.streaming.recovery.RecoveryStore;
 import io.elanus.server.identity.StoreCheck;
-import io.elanus.server.identity.StoreCheck.Witness;
+import io.elanus.server.identity.StoreCheck.DataStore;
 import io.elanus.server.node.DataDirectory;
 import io.elanus.server.repair.channel.StoredCatalog;
 import java.io.IOException;
@@ -53,7 +53,7 @@ public final class Inspection {
   final DataDirectory directory;
   final StoredCatalog catalog;
   final StoreIdentity identity;
-  final Optional<Witness> lostWitness;
+  final Optional<DataStore> storeWithoutIdentity;
   final List<DataFile> damagedFiles = new ArrayList<>();
   final Map<PChannel, LogSalvage> damagedLogs = new TreeMap<>();
   private final List<String> problems = new ArrayList<>();
@@ -64,10 +64,10 @@ public final class Inspection {
     this.directory = directory;
     this.catalog = catalog;
     this.identity = check.identity();
-    this.lostWitness = check.findLostWitness();
-    lostWitness.ifPresent(lost ->
+    this.storeWithoutIdentity = check.findStoreWithoutIdentity();
+    storeWithoutIdentity.ifPresent(lost ->
         problems.add(
-            (lost == Witness.WAL
+            (lost == DataStore.WAL
                     ? directory.wal().resolve("identity.*")
                     : directory.objects().resolve(ObjectKeys.IDENTITY))
                 + " is missing or corrupt"));
@@ -157,7 +157,9 @@ public final class Inspection {
         problems.add(e.getMessage() + " (" + file.contents().get() + ")");
       }
     }
-    if (lostWitness.equals(Optional.of(Witness.OBJECTS)) && fileCount > 0 && readBytes == 0) {
+    if (storeWithoutIdentity.equals(Optional.of(DataStore.OBJECTS))
+        && fileCount > 0
+        && readBytes == 0) {
       throw missingStore(directory.objects() + " has none of the objects");
     }
   }
@@ -169,7 +171,7 @@ public final class Inspection {
 
   /// Returns whether anything is damaged except indexes, which a server rebuilds by itself.
   public boolean needsRepair() {
-    return lostWitness.isPresent()
+    return storeWithoutIdentity.isPresent()
         || !damagedLogs.isEmpty()
         || damagedFiles.stream().anyMatch(file -> file.format() != Format.INDEX);
   }

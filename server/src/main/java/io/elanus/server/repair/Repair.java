@@ -26,7 +26,7 @@ import io.elanus.role.coord.replication.ProgressStore;
 import io.elanus.role.coord.scrub.DataFile;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.server.identity.Reconciliation;
-import io.elanus.server.identity.StoreCheck.Witness;
+import io.elanus.server.identity.StoreCheck.DataStore;
 import io.elanus.server.node.DataDirectory;
 import io.elanus.server.repair.channel.ShardRepair;
 import io.elanus.wire.codec.WireJson;
@@ -181,7 +181,8 @@ public final class Repair {
     }
     planRecords(found.damagedFiles.stream().map(DataFile::path).collect(Collectors.toSet()));
     planLogs();
-    found.lostWitness.ifPresent(_ -> consequences.add("The store identity is written again."));
+    found.storeWithoutIdentity.ifPresent(
+        _ -> consequences.add("The store identity is written again."));
     if (losesDeletes) {
       consequences.add(ROWS_RETURN);
     }
@@ -344,7 +345,7 @@ public final class Repair {
       TxnSplitter.split(changes.build(), Txn.builder().build())
           .forEach(txn -> meta.txn(txn).join());
       replaceLogs(meta);
-      found.lostWitness.ifPresent(witness -> writeIdentity(witness, objects));
+      found.storeWithoutIdentity.ifPresent(store -> writeIdentity(store, objects));
       objects.delete(UNFINISHED);
     }
     return directory.objects().resolve(prefix + "report.txt");
@@ -373,8 +374,8 @@ public final class Repair {
     resume(directory);
   }
 
-  private void writeIdentity(Witness witness, ObjectStore objects) {
-    if (witness == Witness.OBJECTS) {
+  private void writeIdentity(DataStore store, ObjectStore objects) {
+    if (store == DataStore.OBJECTS) {
       objects.put(ObjectKeys.IDENTITY, (found.identity + "\n").getBytes(StandardCharsets.US_ASCII));
     } else {
       try (WalBackend wal = openWal(directory.wal())) {

@@ -131,7 +131,7 @@ final class EvictionPolicyTest {
   }
 
   @Test
-  void waitsForAWitness() {
+  void waitsForTheReportOfASubstitute() {
     report(streamA, leader, UNREACHABLE);
     report(streamA, WAL, UNREACHABLE);
     assertThat(policy().verdict()).isEmpty();

@@ -211,7 +211,7 @@ final class MetadataRecoveryTest {
             () -> objects,
             Runnable::run,
             /* standalone= */ false);
-    Set<StoreCheck.Witness> all = Set.of(StoreCheck.Witness.values());
+    Set<StoreCheck.DataStore> all = Set.of(StoreCheck.DataStore.values());
     assertThatThrownBy(() -> threads.await(check.verify(all)))
         .hasMessageContaining("older than its checkpoint");
 

@@ -189,7 +189,7 @@ final class StoreGuardTest {
   }
 
   @Test
-  void eitherWitnessExposesForeignMetadata() {
+  void eitherDataStoreExposesForeignMetadata() {
     start().close();
     WalBackend foreign = wal;
     meta = newMeta();
@@ -246,7 +246,7 @@ final class StoreGuardTest {
   }
 
   private CompletableFuture<Void> verifyAll() {
-    return check().verify(Set.of(StoreCheck.Witness.values()));
+    return check().verify(Set.of(StoreCheck.DataStore.values()));
   }
 
   @Test
@@ -288,7 +288,7 @@ final class StoreGuardTest {
   }
 
   @Test
-  void failoverNeedsOnlyOneWitness() {
+  void failoverNeedsOnlyOneDataStore() {
     start().close();
     WalBackend noWal = intercept(WalBackend.class, wal, StoreGuardTest::fail);
     ObjectStore noObjects = intercept(ObjectStore.class, objects, StoreGuardTest::fail);
@@ -401,7 +401,7 @@ final class StoreGuardTest {
               intact.substring(0, i),
               intact.substring(0, i) + "1234567890".repeat(4).substring(i, intact.length()))) {
         objects.put(ObjectKeys.IDENTITY, damaged.getBytes(StandardCharsets.US_ASCII));
-        assertThat(check().findLostWitness().isPresent())
+        assertThat(check().findStoreWithoutIdentity().isPresent())
             .as(damaged)
             .isEqualTo(!damaged.equals(intact));
       }
@@ -411,7 +411,8 @@ final class StoreGuardTest {
     StoreIdentity foreign =
         new StoreIdentity(own.id() ^ 1, own.generation(), /* hasChecksum= */ true);
     objects.put(ObjectKeys.IDENTITY, foreign.toString().getBytes(StandardCharsets.US_ASCII));
-    assertThatThrownBy(check()::findLostWitness).hasMessageContaining("different deployments");
+    assertThatThrownBy(check()::findStoreWithoutIdentity)
+        .hasMessageContaining("different deployments");
   }
 
   @Test

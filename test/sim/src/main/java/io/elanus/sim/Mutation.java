@@ -112,7 +112,7 @@ enum Mutation {
   /// Health reports are not stored, so no process learns that it is at fault.
   HEALTH_REPORTS_ARE_LOST("R-27", Scenario.GRAY_FAILURE, Checker.AVAILABILITY),
   /// One process of each role reports that it reaches what it does not.
-  WITNESSES_ARE_WRONG("R-28", Scenario.SHARED_FAILURE, Checker.EVICTIONS),
+  HEALTH_REPORTS_ARE_WRONG("R-28", Scenario.SHARED_FAILURE, Checker.EVICTIONS),
   /// A process that has withdrawn ignores its probes, so it returns while its fault lasts.
   RETURNS_ARE_NOT_PROBED("R-28", Scenario.GRAY_FAILURE, Checker.EVICTIONS),
   /// Watch events for channel assignments are never delivered.
@@ -123,9 +123,9 @@ enum Mutation {
   CACHES_ARE_NOT_INVALIDATED("R-11", Scenario.COORDINATOR_CRASH, Checker.DDL_HISTORY),
   /// A proxy keeps serving after its session has expired.
   EXPIRED_PROXIES_KEEP_SERVING("R-11", Scenario.ISOLATED_PROXY, Checker.DDL_HISTORY),
-  /// Every process vouches for a peer without a session, even if it has one itself.
-  WITNESSES_ALWAYS_VOUCH("R-11", Scenario.PARTITIONED_READERS, Checker.DDL_HISTORY),
-  /// A witness acts as soon as the metadata store returns to it.
+  /// Every process grants a read lease to a peer without a session, even if it has one itself.
+  READ_LEASES_ARE_ALWAYS_GRANTED("R-11", Scenario.PARTITIONED_READERS, Checker.DDL_HISTORY),
+  /// The grantor of a read lease acts as soon as the metadata store returns to it.
   READ_LEASES_ARE_NOT_KEPT("R-11", Scenario.PARTITIONED_READERS, Checker.DDL_HISTORY),
   /// An expired session is resumed although a coordinator has started since.
   SESSIONS_RESUME_TOO_LATE("R-25", Scenario.PARTITIONED_READERS, Checker.DDL_HISTORY),
@@ -203,7 +203,7 @@ enum Mutation {
   boolean skipsCall(String method) {
     return switch (this) {
       case CACHES_ARE_NOT_INVALIDATED -> method.equals("invalidate");
-      case WITNESSES_ALWAYS_VOUCH -> method.equals("vouch");
+      case READ_LEASES_ARE_ALWAYS_GRANTED -> method.equals("vouch");
       case HANDOVERS_SKIP_THE_CLOSE -> method.equals("close");
       case DELETES_ARE_NOT_FORWARDED -> method.equals("applyDeletes");
       case FLUSHES_ARE_NOT_REPORTED -> method.equals("reportFlushed");
@@ -415,7 +415,7 @@ enum Mutation {
               txn.compares(),
               txn.puts().stream().filter(put -> !isReport(put)).toList(),
               txn.deletes());
-      case WITNESSES_ARE_WRONG, RETURNS_ARE_NOT_PROBED ->
+      case HEALTH_REPORTS_ARE_WRONG, RETURNS_ARE_NOT_PROBED ->
           new Txn(
               txn.compares(),
               txn.puts().stream().map(put -> isReport(put) ? mutateReport(put) : put).toList(),
@@ -431,7 +431,7 @@ enum Mutation {
   private Put mutateReport(Put put) {
     HealthReport report = WireJson.read(put.value(), HealthReport.class);
     Map<String, HealthReport.State> states = new TreeMap<>(report.states());
-    if (this == WITNESSES_ARE_WRONG
+    if (this == HEALTH_REPORTS_ARE_WRONG
         ? report.member().address().contains("-b-")
         : !report.withdrawal().isEmpty()) {
       states.replaceAll((_, _) -> HealthReport.State.FAST);

@@ -8,8 +8,9 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe.
 public interface FailsafeService {
-  /// Confirms that this process has no valid session, and has not seen the caller leave the
-  /// cluster. It then changes nothing for the requested time, even if the store returns.
+  /// Grants a read lease: confirms that this process has no valid session, and has not seen the
+  /// caller leave the cluster. It then changes nothing for the requested time, even if the store
+  /// returns.
   ///
   /// @return fails with `SERVICE_NOT_READY` if it cannot confirm that
   CompletableFuture<Done> vouch(CallContext context, Vouch request);

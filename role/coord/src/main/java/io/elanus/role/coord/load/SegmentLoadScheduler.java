@@ -116,7 +116,7 @@ final class SegmentLoadScheduler {
   }
 
   /// Records a copy as loaded if its node's survey shows that a load would change nothing. Like the
-  /// response to a load, this vouches only for the delta logs; delegators replay later deletes.
+  /// response to a load, this covers only the delta logs; delegators replay later deletes.
   private boolean tryAdopt(SegmentRecord record, CopyId copy) {
     SegmentState state = loadContext.inventory.takeState(copy.segment(), copy.node());
     if (state == null) {

@@ -28,7 +28,7 @@ final class EffortController {
   private static final double MAX_EFFORT = 64;
 
   /// The number of groups. Beyond it, the user who has the most loses the least recently used one.
-  private static final int MAX_LOOPS = 4096;
+  private static final int MAX_GROUPS = 4096;
 
   /// The time without searches after which a group no longer counts in the metrics.
   private static final Duration IDLE = Duration.ofMinutes(10);
@@ -67,9 +67,9 @@ final class EffortController {
   record Measurement(double effort, List<Outcome> outcomes, List<Outcome> lowerOutcomes) {}
 
   private final Clock clock;
-  private final SequencedMap<Group, Loop> loops =
+  private final SequencedMap<Group, GroupState> states =
       new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
-  private final Shares loopsByUser = new Shares();
+  private final Shares groupsByUser = new Shares();
   private final double initialEffort;
   private volatile boolean isNeutral;
 
@@ -90,21 +90,21 @@ final class EffortController {
   }
 
   synchronized double effortOf(Group group) {
-    Loop loop = loops.get(group);
-    if (loop == null) {
+    GroupState state = states.get(group);
+    if (state == null) {
       return group.hasEffort() ? initialEffort : 1;
     }
-    return loop.effort;
+    return state.effort;
   }
 
   /// Notes that `group` is active, and returns how much it needs further measurements.
   synchronized Urgency onSearch(Group group, long nowNanos) {
-    Loop loop = loops.get(group);
-    if (loop == null) {
+    GroupState state = states.get(group);
+    if (state == null) {
       return group.hasEffort() ? Urgency.LOW : Urgency.NONE;
     }
-    loop.searchedNanos = nowNanos;
-    return loop.urgency();
+    state.searchedNanos = nowNanos;
+    return state.urgency();
   }
 
   /// Adds a measurement, and returns whether it has changed the effort of `group`.
@@ -113,55 +113,55 @@ final class EffortController {
     if (!group.hasEffort() || measurement.effort != effortOf(group)) {
       return false;
     }
-    Loop loop = loop(group);
-    measurement.outcomes.forEach(loop.current::add);
-    measurement.lowerOutcomes.forEach(loop.lowered::add);
-    loop.adjust();
-    if (loop.effort == measurement.effort) {
+    GroupState state = stateOf(group);
+    measurement.outcomes.forEach(state.current::add);
+    measurement.lowerOutcomes.forEach(state.lowered::add);
+    state.adjust();
+    if (state.effort == measurement.effort) {
       return false;
     }
     isNeutral = false;
     return true;
   }
 
-  private Loop loop(Group group) {
-    Loop loop = loops.get(group);
-    if (loop == null) {
-      loop = new Loop(group, initialEffort, clock.nanoTime());
-      loops.put(group, loop);
-      loopsByUser.add(group.user, 1);
-      if (loops.size() > MAX_LOOPS) {
+  private GroupState stateOf(Group group) {
+    GroupState state = states.get(group);
+    if (state == null) {
+      state = new GroupState(group, initialEffort, clock.nanoTime());
+      states.put(group, state);
+      groupsByUser.add(group.user, 1);
+      if (states.size() > MAX_GROUPS) {
         Group evicted =
             Collections.max(
-                loops.keySet(), Comparator.comparingLong(each -> loopsByUser.of(each.user)));
-        loops.remove(evicted);
-        loopsByUser.add(evicted.user, -1);
+                states.keySet(), Comparator.comparingLong(each -> groupsByUser.of(each.user)));
+        states.remove(evicted);
+        groupsByUser.add(evicted.user, -1);
       }
     }
-    return loop;
+    return state;
   }
 
-  private boolean isActive(Loop loop) {
-    return clock.nanoTime() - loop.searchedNanos < IDLE.toNanos();
+  private boolean isActive(GroupState state) {
+    return clock.nanoTime() - state.searchedNanos < IDLE.toNanos();
   }
 
   /// Returns the highest effort among the active groups of a collection.
   synchronized double maxEffort(CollectionId collection) {
-    return active(collection).mapToDouble(loop -> loop.effort).max().orElse(1);
+    return active(collection).mapToDouble(state -> state.effort).max().orElse(1);
   }
 
   /// Returns the largest amount by which the recall of such a group is below its target.
   synchronized double maxShortfall(CollectionId collection) {
-    return active(collection).mapToDouble(loop -> loop.shortfall).max().orElse(0);
+    return active(collection).mapToDouble(state -> state.shortfall).max().orElse(0);
   }
 
-  private Stream<Loop> active(CollectionId collection) {
-    return loops.values().stream()
-        .filter(loop -> loop.group.collection.equals(collection) && isActive(loop));
+  private Stream<GroupState> active(CollectionId collection) {
+    return states.values().stream()
+        .filter(state -> state.group.collection.equals(collection) && isActive(state));
   }
 
   /// An effort, and the misses of the queries that were measured since it last changed.
-  private static final class Loop {
+  private static final class GroupState {
     /// The number of measured queries that raising needs.
     private static final int MIN_QUERIES = 16;
 
@@ -190,7 +190,7 @@ final class EffortController {
     /// Set on significant evidence, and kept across steps until there is none left.
     double shortfall;
 
-    Loop(Group group, double effort, long nowNanos) {
+    GroupState(Group group, double effort, long nowNanos) {
       this.group = group;
       this.searchedNanos = nowNanos;
       restart(effort);

@@ -41,8 +41,8 @@ final class Centroids {
   private static final int DOT_CENTER = 3;
   private static final int RADIUS = 4;
 
-  /// The radius of a [blurred][#isBlurred] list is at most this many rounding errors.
-  private static final float BLURRED_ERRORS = 6;
+  /// The radius of a [tight][#isTight] list is at most this many rounding errors.
+  private static final float TIGHT_ERRORS = 6;
 
   private static final NarrowKernels KERNELS =
       Objects.requireNonNull(NarrowKernels.of(DataType.INT8_VECTOR));
@@ -54,14 +54,14 @@ final class Centroids {
   private final int[] table;
 
   /// Per unit of a centroid's scale.
-  private final float maxBlurredRadius;
+  private final float maxTightRadius;
 
   private Centroids(MemorySegment points, int[] table, int dim) {
     this.points = points;
     this.table = table;
     matrix = new RowMatrix(NativeMemory.addressOf(points), dim, dim, count());
     // The rounding error of one value has a variance of 1/12.
-    maxBlurredRadius = BLURRED_ERRORS * (float) Math.sqrt(dim / 12.0);
+    maxTightRadius = TIGHT_ERRORS * (float) Math.sqrt(dim / 12.0);
   }
 
   static Centroids allocate(int count, int dim, BuildContext context) {
@@ -151,10 +151,10 @@ final class Centroids {
     return get(list, RADIUS);
   }
 
-  /// Returns whether a list is *blurred*: so small, for its distance from the center, that the
+  /// Returns whether a list is *tight*: so small, for its distance from the center, that the
   /// rounding of its centroid and of the estimates hides the differences between its rows.
-  boolean isBlurred(int list) {
-    return radius(list) < maxBlurredRadius * get(list, SCALE);
+  boolean isTight(int list) {
+    return radius(list) < maxTightRadius * get(list, SCALE);
   }
 
   /// Returns the mean squared length of a list's rows, less that of the center.

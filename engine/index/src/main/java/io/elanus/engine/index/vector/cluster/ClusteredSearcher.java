@@ -208,8 +208,8 @@ public final class ClusteredSearcher implements AutoCloseable {
       } else {
         probe(k, params);
       }
-      // The rank of a blurred list says too little about its rows.
-      probeInReach(scratch.lists.waitingBlurred(), RaBitQQuery.SAFE_MARGIN);
+      // The rank of a tight list says too little about its rows.
+      probeInReach(scratch.lists.waitingTight(), RaBitQQuery.SAFE_MARGIN);
       scratch.candidates.rescoreAll();
     } finally {
       Reference.reachabilityFence(this);

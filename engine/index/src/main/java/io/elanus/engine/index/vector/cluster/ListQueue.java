@@ -16,7 +16,7 @@ final class ListQueue {
   static final int ENTRY_BYTES = 2 * 9 * Integer.BYTES;
 
   private final LongHeap selection = new LongHeap();
-  private final BitSet blurred = new BitSet();
+  private final BitSet tight = new BitSet();
   private int[] ids = {};
   private int[] rowCounts = {};
   private boolean[] isTaken = {};
@@ -30,7 +30,7 @@ final class ListQueue {
   private int taken;
 
   void clear() {
-    blurred.clear();
+    tight.clear();
     size = 0;
     taken = 0;
   }
@@ -40,7 +40,7 @@ final class ListQueue {
   /// @param rows the number of rows that the search may accept
   /// @param dot the dot product of the points of the query and the centroid
   /// @param mean the similarity of a typical row
-  /// @param spread what a row adds to `mean` if it leans straight toward the query; positive
+  /// @param spread what a row adds to `mean` if its residual points toward the query; positive
   void add(int id, int rows, float dot, float mean, float spread, float priority) {
     if (size == ids.length) {
       grow(Math.max(256, 2 * size));
@@ -68,13 +68,13 @@ final class ListQueue {
     weights = Arrays.copyOf(weights, capacity);
   }
 
-  /// Marks the latest entry as [blurred][Centroids#isBlurred].
-  void markBlurred() {
-    blurred.set(size - 1);
+  /// Marks the latest entry as [tight][Centroids#isTight].
+  void markTight() {
+    tight.set(size - 1);
   }
 
-  IntStream waitingBlurred() {
-    return blurred.stream().filter(entry -> !isTaken(entry));
+  IntStream waitingTight() {
+    return tight.stream().filter(entry -> !isTaken(entry));
   }
 
   int size() {
@@ -105,9 +105,9 @@ final class ListQueue {
     return spreads[entry];
   }
 
-  /// Returns the *lean* with which a row reaches `similarity`: about the cosine between its
-  /// residual and the direction of the query.
-  float lean(int entry, float similarity) {
+  /// Returns the approximate cosine between the direction of the query and the residual of a row
+  /// that reaches `similarity`.
+  float residualCosine(int entry, float similarity) {
     return (similarity - means[entry]) / spreads[entry];
   }
 

@@ -198,8 +198,8 @@ final class ListScanner {
         int rowCount = rowsOf(areParents, batch[i]);
         add(level, batch[i], rowCount, dots[i], queue);
         if (!areParents) {
-          if (centroids.isBlurred(batch[i])) {
-            queue.markBlurred();
+          if (centroids.isTight(batch[i])) {
+            queue.markTight();
           }
           if (rowCount >= (acceptedLanes == null ? MIN_TYPICAL_ROWS : 1)) {
             float norm = (float) Math.sqrt(centroids.squaredNorm(batch[i]) + Float.MIN_NORMAL);
@@ -309,8 +309,8 @@ final class ListScanner {
   /// @param margin see [RaBitQQuery#setAnchor]
   void scan(int listId, float dot, float margin, Candidates candidates, ProbeCutoff cutoff) {
     int list = listId - firstList;
-    // The rows of a blurred list have similar codes, so a narrow margin would fail for all at once.
-    float used = centroids.isBlurred(list) ? RaBitQQuery.SAFE_MARGIN : margin;
+    // The rows of a tight list have similar codes, so a narrow margin would fail for all at once.
+    float used = centroids.isTight(list) ? RaBitQQuery.SAFE_MARGIN : margin;
     query.setAnchor(dot, centroids.squaredNorm(list), centroids.dotCenter(list), used);
     int groupBytes = index.space().groupBytes();
     int first = centroids.firstGroup(list);

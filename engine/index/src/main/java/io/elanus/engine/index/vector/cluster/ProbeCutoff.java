@@ -7,12 +7,13 @@ import java.util.Arrays;
 
 /// Decides when a search has probed enough lists, by estimating how many hits the others hold.
 ///
-/// A row's similarity is that of its list, plus its [lean][ListQueue#lean] toward the query. The
-/// largest leans among the scanned rows show how heavy their tail is for this query. An exponential
-/// tail that is fitted to them gives every list an expected number of hits, however far away it is.
-/// The estimate is then corrected by how well it explains the yield of the latest lists, because
-/// near lists often have a heavier tail than far ones. The rule observes the search itself, so it
-/// needs no calibration for the data, the filter or the number of segments.
+/// A row's similarity is that of its list, plus a term that is proportional to the
+/// [cosine][ListQueue#residualCosine] between its residual and the query. The largest cosines among
+/// the scanned rows show how heavy their tail is for this query. An exponential tail that is fitted
+/// to them gives every list an expected number of hits, however far away it is. The estimate is
+/// then corrected by how well it explains the yield of the latest lists, because near lists often
+/// have a heavier tail than far ones. The rule observes the search itself, so it needs no
+/// calibration for the data, the filter or the number of segments.
 ///
 /// Copies and near-duplicates are found together, so they count as one row. Otherwise a few of them
 /// would fill the samples, and the search would end on too little evidence.
@@ -25,7 +26,7 @@ final class ProbeCutoff {
   /// A shorter result is treated as one of this length, because its last hit varies too much.
   private static final int MIN_HITS = 10;
 
-  /// The number of the largest leans to which the tail is fitted.
+  /// The number of the largest cosines to which the tail is fitted.
   private static final int TAIL_ROWS = 48;
 
   /// The expected share of missing hits at which a search of the default effort ends.
@@ -41,7 +42,7 @@ final class ProbeCutoff {
   /// Added to both yields, so that a few rows more or less do not decide.
   private static final float PRIOR_YIELD = 2;
 
-  /// Keeps the fit finite if all leans are equal.
+  /// Keeps the fit finite if all cosines are equal.
   private static final float MIN_DECAY = 1e-3f;
 
   /// Signatures that differ in at most this many bits belong to near-duplicates. Other rows of a
@@ -53,10 +54,10 @@ final class ProbeCutoff {
 
   private int signatureCount;
 
-  /// The best estimates within the range, and the largest leans; each with the rank of its list.
+  /// The best estimates within the range, and the largest cosines; each with the rank of its list.
   private final LongHeap best = new LongHeap();
 
-  private final LongHeap leans = new LongHeap();
+  private final LongHeap cosines = new LongHeap();
 
   /// The number of estimates that are too good for the range.
   private long aboveRange;
@@ -65,7 +66,7 @@ final class ProbeCutoff {
   private float radius;
   private float allowedShare;
   private float bestFloor;
-  private float leanFloor;
+  private float cosineFloor;
 
   // The current list.
   private int rank;
@@ -77,13 +78,13 @@ final class ProbeCutoff {
   /// @param newRadius the lowest similarity of a hit, or negative infinity
   void reset(int newK, float newRadius) {
     best.clear();
-    leans.clear();
+    cosines.clear();
     aboveRange = 0;
     k = Math.max(MIN_HITS, newK);
     radius = newRadius;
     allowedShare = ALLOWED_SHARE;
     bestFloor = Float.NEGATIVE_INFINITY;
-    leanFloor = Float.NEGATIVE_INFINITY;
+    cosineFloor = Float.NEGATIVE_INFINITY;
   }
 
   /// Lets the search miss `1 / effort` times as many hits as by default.
@@ -95,7 +96,7 @@ final class ProbeCutoff {
   void disable() {
     best.clear();
     bestFloor = Float.POSITIVE_INFINITY;
-    leanFloor = Float.POSITIVE_INFINITY;
+    cosineFloor = Float.POSITIVE_INFINITY;
   }
 
   /// Attributes the following estimates to an entry that has just been taken.
@@ -108,7 +109,7 @@ final class ProbeCutoff {
 
   /// Returns the similarity that an estimate from the current list must exceed to matter.
   float floor() {
-    return Math.min(bestFloor, mean + spread * leanFloor);
+    return Math.min(bestFloor, mean + spread * cosineFloor);
   }
 
   /// Records the estimated similarity of an accepted row.
@@ -120,13 +121,13 @@ final class ProbeCutoff {
       return;
     }
     signatures[signatureCount++ % signatures.length] = signature;
-    float lean = (estimate - mean) / spread;
-    if (lean > leanFloor) {
+    float cosine = (estimate - mean) / spread;
+    if (cosine > cosineFloor) {
       // Larger values stem from the rounding errors in a tiny list.
-      leans.push(pack(Math.clamp(lean, -2, 2)));
-      if (leans.size() > TAIL_ROWS) {
-        leans.pop();
-        leanFloor = valueOf(leans.peek());
+      cosines.push(pack(Math.clamp(cosine, -2, 2)));
+      if (cosines.size() > TAIL_ROWS) {
+        cosines.pop();
+        cosineFloor = valueOf(cosines.peek());
       }
     }
     if (isAboveRange) {
@@ -208,13 +209,13 @@ final class ProbeCutoff {
     return Math.clamp(4L * sizes[(sizes.length - 1) / 2], 1024, Integer.MAX_VALUE);
   }
 
-  /// An exponential tail of the leans, which starts at `start`.
+  /// An exponential tail of the cosines, which starts at `start`.
   ///
-  /// @param maxExponent that of a lean which every row has
+  /// @param maxExponent that of a cosine which every row has
   private record Tail(float start, float rate, float maxExponent) {
-    /// Returns how much more often than `start` a row reaches `lean`.
-    float odds(float lean) {
-      float exponent = (start - lean) * rate;
+    /// Returns how much more often than `start` a row reaches `cosine`.
+    float odds(float cosine) {
+      float exponent = (start - cosine) * rate;
       exponent = exponent < maxExponent ? exponent : maxExponent;
       // Schraudolph's approximation of exp, which is within 4%.
       return exponent < -80 ? 0 : Float.intBitsToFloat((int) (12_102_203 * exponent) + 0x3F7A68C7);
@@ -223,20 +224,20 @@ final class ProbeCutoff {
 
   private Tail fitTail(long scannedRows) {
     float sum = 0;
-    for (long lean : leans.toArray()) {
-      sum += valueOf(lean) - leanFloor;
+    for (long cosine : cosines.toArray()) {
+      sum += valueOf(cosine) - cosineFloor;
     }
     float maxExponent = (float) Math.log((double) scannedRows / TAIL_ROWS);
-    return new Tail(leanFloor, 1 / Math.max(MIN_DECAY, sum / leans.size()), maxExponent);
+    return new Tail(cosineFloor, 1 / Math.max(MIN_DECAY, sum / cosines.size()), maxExponent);
   }
 
   private static float weigh(ListQueue queue, Tail tail, float threshold) {
     float sum = 0;
     for (int entry = 0; entry < queue.size(); entry++) {
       if (!queue.isTaken(entry)) {
-        float lean = queue.lean(entry, threshold);
-        float weight = queue.rows(entry) * tail.odds(lean);
-        queue.reassess(entry, -lean, weight);
+        float cosine = queue.residualCosine(entry, threshold);
+        float weight = queue.rows(entry) * tail.odds(cosine);
+        queue.reassess(entry, -cosine, weight);
         sum += weight;
       }
     }
@@ -253,7 +254,8 @@ final class ProbeCutoff {
     float recent = 0;
     for (int taken = 0; taken < lists.taken(); taken++) {
       int entry = lists.takenAt(taken);
-      float weight = Math.min(maxRows, lists.rows(entry)) * tail.odds(lists.lean(entry, worst()));
+      float weight =
+          Math.min(maxRows, lists.rows(entry)) * tail.odds(lists.residualCosine(entry, worst()));
       all += weight;
       recent += taken >= half ? weight : 0;
     }
@@ -265,6 +267,6 @@ final class ProbeCutoff {
   }
 
   long sizeBytes() {
-    return best.sizeBytes() + leans.sizeBytes();
+    return best.sizeBytes() + cosines.sizeBytes();
   }
 }
