@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154
-# Installs what the stages of .ci/run need, unless it is installed. Debian packages go into the system, and everything else
-# into target/ci, where later runs find it. Needs Python 3.11, npm, Go, micromamba, curl and OpenSSL.
+# Installs what the stages of .ci/run need, unless it is installed. Debian packages go into the system, Kafka into the
+# user's cache, and everything else into target/ci, where later runs find it.
+# Needs Python 3.11, npm, Go, micromamba, curl and OpenSSL.
 
 need() { command -v "$1" >/dev/null || fail "$1 is missing: ${2:-install it}"; }
 
@@ -42,6 +43,20 @@ install_s3_server() {
     # Fewer garbage collections in the compiler, no inlining and no debug symbols shorten it.
     GOGC=400 GOBIN=$work/bin go install -gcflags='all=-l -dwarf=false' -ldflags='-s -w' github.com/versity/versitygw/cmd/versitygw@v1.8.0
   fi
+}
+
+# Downloads the broker's jars into the cache in which the harness looks for them, as the first `elanus cluster` does.
+install_kafka() {
+  local version download cache=${XDG_CACHE_HOME:-$HOME/.cache}/elanus
+  version=$(sed -n 's|.*<kafka.version>\(.*\)</kafka.version>.*|\1|p' pom.xml)
+  if [ -n "${ELANUS_KAFKA_LIBS:-}" ] || [ -d "$cache/kafka-$version" ]; then return; fi
+  mkdir -p "$cache"
+  download=$(mktemp -d "$cache/download.XXXXXX")
+  cp dist/src/main/resources/io/elanus/dist/local/kafka-pom.xml "$download/pom.xml"
+  ./mvnw -B -q -f "$download/pom.xml" -Dkafka.version="$version" -DoutputDirectory="$download/jars" dependency:copy-dependencies
+  # The cache never has only some of the jars. A local cluster may have downloaded them meanwhile.
+  mv -T "$download/jars" "$cache/kafka-$version" 2>/dev/null || [ -d "$cache/kafka-$version" ]
+  rm -rf "$download"
 }
 
 install_validators() {

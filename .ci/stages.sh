@@ -205,6 +205,7 @@ stage_deadlines() {
   classes=$(git grep -l --untracked '^ *@Tag("deadline")' -- '*.java' | sed 's|.*/||' | paste -sd , -)
   run_java_tests deadlines -T1 -DforkCount=1 -Dtest.tags="$tags" -Dtest="$classes" test
   use_quick_compiler
+  if [ -n "$LONG" ]; then install_kafka; fi # For the alerts of a cluster.
   run_pytest 3 -m deadline test/cluster test/features test/operations
   if [ -n "$LONG" ]; then
     install_python milvus
@@ -224,6 +225,7 @@ stage_connectors() {
 stage_upgrade() {
   local previous_commit=72f11d8fa56e9d21749f9b64808d1e546fc6eb32
   prepare_server
+  install_kafka
   previous=$(mktemp -d)
   trap 'rm -rf "$previous"' EXIT
   git archive "$previous_commit" | tar -x -C "$previous"
@@ -237,6 +239,7 @@ stage_upgrade() {
 stage_faults() {
   local seed=${SEED:-1}
   prepare_server
+  install_kafka
   run_python 3 test/scripts/lost_responses.py --seed "$seed" --writes 15000
   run_python 3 test/scripts/matrix.py --seed "$seed" --seconds 20 \
     coordinator-both-roles streamingnode-to-kafka streamingnode-blocked-sequencer querynode-from-streamingnode proxy-to-streamingnode
