@@ -5,7 +5,6 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
-import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Tasks;
 import io.elanus.base.time.HybridTs;
@@ -27,7 +26,6 @@ import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
 import io.elanus.wire.service.WalTail;
 import io.elanus.wire.service.WalTail.TailBatch;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -69,6 +67,7 @@ final class ShardDelegator implements WalTail.Listener {
   private final ServiceTime serviceTime = new ServiceTime();
   private final DeleteForwarder forwarder;
   private final DeleteApplier applier;
+  private final ReadAdmission admission;
   private final Consumer<ShardDelegator> onClose;
   private final CompletableFuture<Done> caughtUp = new CompletableFuture<>();
   private final GrowingSegmentSet growing;
@@ -156,6 +155,7 @@ final class ShardDelegator implements WalTail.Listener {
     // A parked shard opens without a TSO, so no further tick will come.
     boolean isParked = queryView.version() == DelegatorService.ParkShard.VIEW_VERSION;
     this.catchUpTo = tail.lastTick(vchannel).plus(isParked ? 0 : 1);
+    this.admission = new ReadAdmission(vchannel, tail, catchUpTo, waiters, forwarder);
     this.activeNanos = deps.threads().clock().nanoTime();
   }
 
@@ -594,59 +594,7 @@ final class ShardDelegator implements WalTail.Listener {
   /// Starts a read, or queues it until ServiceTime reaches its guarantee timestamp.
   CompletableFuture<ReadResponse> read(CallContext context, ReadRequest request) {
     markActive();
-    boolean isLatest = request.guarantee().latest();
-    if (tail instanceof FollowerTail follower) {
-      follower.onRead();
-      if (isLatest) {
-        return follower
-            .acknowledgedTick(Duration.ofSeconds(request.guarantee().stalenessS()))
-            .thenCompose(tick -> read(context, request, tick));
-      }
-    }
-    return Futures.call(
-        () -> read(context, request, isLatest ? tail.lastTick(vchannel) : catchUpTo));
-  }
-
-  private CompletableFuture<ReadResponse> read(
-      CallContext context, ReadRequest request, HybridTs minTs) {
-    ShardRead read = ShardRead.of(this, context, request, HybridTs.max(minTs, catchUpTo));
-    HybridTs requiredTs = read.requiredTs();
-    HybridTs now = serviceTime.get();
-    if (now.isAtLeast(requiredTs)) {
-      read.register();
-      read.startNow();
-      return read.result();
-    }
-    long lagMs = requiredTs.monotonicMs() - now.monotonicMs();
-    if (lagMs > deps.config().maxTimestampLag().toMillis()) {
-      return CompletableFuture.failedFuture(
-          DbException.withExactMessage(
-              ErrorCode.CHANNEL_NOT_AVAILABLE,
-              ErrorCode.CHANNEL_NOT_AVAILABLE.text()
-                  + "[channel="
-                  + vchannel
-                  + "]: guarantee timestamp is ahead of the service time by "
-                  + lagMs
-                  + " ms, at most "
-                  + deps.config().maxTimestampLag().toMillis()
-                  + " ms is allowed"));
-    }
-    DbException stalled = forwarder.failure();
-    if (stalled != null) {
-      return CompletableFuture.failedFuture(stalled);
-    }
-    read.register();
-    read.startWaitSpan(now);
-    try {
-      if (waiters.add(read)) {
-        tail.demandTick(vchannel, requiredTs);
-      } else {
-        read.onReady();
-      }
-    } catch (RuntimeException e) {
-      read.onFailure(e);
-    }
-    return read.result();
+    return admission.admit(this, context, request);
   }
 
   private void markActive() {
@@ -772,12 +720,10 @@ final class ShardDelegator implements WalTail.Listener {
       incoming = null;
     }
     caughtUp.completeExceptionally(reason);
-    if (updates.size() > 0) {
-      for (PendingUpdate update : updates) {
-        update.result.completeExceptionally(unavailable().causedBy(reason));
-      }
-      updates.clear();
+    for (PendingUpdate update : updates) {
+      update.result.completeExceptionally(unavailable().causedBy(reason));
     }
+    updates.clear();
     log.atInfo()
         .addKeyValue("vchannel", vchannel)
         .addKeyValue("replica", replica)
