@@ -143,8 +143,7 @@ public final class AotCache {
                 "-XX:+UnlockDiagnosticVMOptions",
                 "-XX:ArchiveRelocationMode=0",
                 // Trained methods run as C1 code without profiling for their first 33,000 calls or
-                // 260,000
-                // loop iterations.
+                // 260,000 loop iterations.
                 "-XX:Tier2ProfileDelayFactor=100",
                 "-XX:TieredOldPercentage=10000",
                 "-XX:Tier2InvokeNotifyFreqLog=15",

@@ -43,7 +43,6 @@ import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -71,6 +70,12 @@ final class CatalogMirror {
       LoadStatus load,
       @Nullable ShardList shards,
       int polls) {}
+
+  /// Stores a response in the mirror. Runs under its lock, and only if no invalidation has
+  /// overtaken the response.
+  private interface Update {
+    void apply();
+  }
 
   private final CatalogService catalog;
   private final DataCoordService data;
@@ -161,19 +166,29 @@ final class CatalogMirror {
     }
   }
 
-  /// Returns the action that stores the response and tells whether there was one.
-  private CompletableFuture<BooleanSupplier> fetch(CallContext context) {
+  private CompletableFuture<Update> fetch(CallContext context) {
     if (access == null) {
-      var found = catalog.access(context, new FindAccess());
-      return found.thenApply(rbac -> () -> (access = rbac) != null);
+      return fetchAccess(context);
     }
     if (databases == null) {
-      var ids = catalog.collectionIds(context, new ListCollectionIds(MAX_COLLECTIONS + 1));
-      var found = catalog.databases(context, new ListDatabases());
-      return found.thenCombine(ids, (list, all) -> () -> putDatabases(list, all.ids()));
+      return fetchDatabases(context);
     }
     CollectionId id = due.getFirst();
-    due.addLast(id);
+    due.addLast(id); // A collection whose fetch keeps failing must not hold back the others.
+    return fetchCollection(context, id);
+  }
+
+  private CompletableFuture<Update> fetchAccess(CallContext context) {
+    return catalog.access(context, new FindAccess()).thenApply(rbac -> () -> putAccess(rbac));
+  }
+
+  private CompletableFuture<Update> fetchDatabases(CallContext context) {
+    var ids = catalog.collectionIds(context, new ListCollectionIds(MAX_COLLECTIONS + 1));
+    var found = catalog.databases(context, new ListDatabases());
+    return found.thenCombine(ids, (list, all) -> () -> putDatabases(list, all.ids()));
+  }
+
+  private CompletableFuture<Update> fetchCollection(CallContext context, CollectionId id) {
     var view = catalog.collection(context, FindCollection.byId(id));
     var indexes = data.indexes(context, new ListIndexes(id));
     var load = query.loadStatus(context, new FindLoad(id, List.of()));
@@ -181,30 +196,42 @@ final class CatalogMirror {
     var placement = new FindShards(id, /* withPlacement= */ true);
     var shards = load.thenCompose(_ -> query.shards(context, placement)).exceptionally(_ -> null);
     int polls = entries.containsKey(id) ? entries.get(id).polls + 1 : 0;
-    BooleanSupplier put =
+    Update store =
         () -> put(new Entry(view.join(), indexes.join(), load.join(), shards.join(), polls));
+    Update skip = () -> due.remove(id);
     return CompletableFuture.allOf(view, indexes, load, shards)
-        .handle((_, failure) -> failure == null ? put : () -> isDropped(failure) && due.remove(id));
+        .thenApply(_ -> store)
+        .exceptionallyCompose(failure ->
+            isDropped(failure)
+                ? CompletableFuture.completedFuture(skip)
+                : CompletableFuture.failedFuture(failure));
   }
 
   private static boolean isDropped(Throwable failure) {
     return Futures.errorOf(failure).code() == ErrorCode.COLLECTION_NOT_FOUND;
   }
 
-  private synchronized void finish(long before, @Nullable BooleanSupplier update) {
-    boolean proceeds = version != before || (update != null && update.getAsBoolean());
-    scheduler.schedule(proceeds ? PAUSE : RETRY_DELAY, this::fetchNext);
+  /// Ends a fetch that began at the version `before`. Its `update` is null if it has failed.
+  private synchronized void finish(long before, @Nullable Update update) {
+    boolean isOvertaken = version != before;
+    if (update != null && !isOvertaken) {
+      update.apply();
+    }
+    scheduler.schedule(update != null || isOvertaken ? PAUSE : RETRY_DELAY, this::fetchNext);
   }
 
-  private boolean putDatabases(DatabaseList list, List<CollectionId> ids) {
+  private void putAccess(RbacMeta rbac) {
+    access = rbac;
+  }
+
+  private void putDatabases(DatabaseList list, List<CollectionId> ids) {
     databases = list;
     hasOverflowed = false;
     ids.stream().filter(id -> !entries.containsKey(id)).forEach(this::forget);
-    return true;
   }
 
   /// No invalidation announces the end of a load or of a denial of writes, so those are polled.
-  private boolean put(Entry entry) {
+  private void put(Entry entry) {
     CollectionId id = entry.view.meta().id();
     entries.put(id, entry);
     LoadState settled = entry.shards == null ? LoadState.NOT_LOADED : LoadState.LOADED;
@@ -213,7 +240,7 @@ final class CatalogMirror {
         || entry.view.fence() != null) {
       scheduler.schedule(POLLS.delay(entry.polls / 3), () -> poll(id, entry));
     }
-    return due.remove(id);
+    due.remove(id);
   }
 
   private synchronized void poll(CollectionId id, Entry known) {

@@ -32,6 +32,7 @@ final class BlockShredder implements JsonPathReader.ValuePredicate {
   /// twice as many occurrences as the one before, so rare paths cannot crowd out frequent ones.
   private static final int PATHS_PER_LEVEL = 4096;
 
+  /// The number of high bits of a path's hash that select its counter.
   private static final int COUNTER_BITS = 16;
 
   /// A tracked path with its maps and its longest possible name.
@@ -182,7 +183,10 @@ final class BlockShredder implements JsonPathReader.ValuePredicate {
         WorkScope.reserve(Integer.BYTES << COUNTER_BITS);
         counters = new int[1 << COUNTER_BITS];
       }
-      if (++counters[parent.path.hashOfChild(step) >>> -COUNTER_BITS] < 2L << level) {
+      int slot = parent.path.hashOfChild(step) >>> (Integer.SIZE - COUNTER_BITS);
+      counters[slot]++;
+      long requiredOccurrences = 2L << level;
+      if (counters[slot] < requiredOccurrences) {
         return null;
       }
     }

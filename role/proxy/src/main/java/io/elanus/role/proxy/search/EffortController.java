@@ -168,6 +168,17 @@ final class EffortController {
     /// The number of measured queries among which rare misses show.
     private static final int AMPLE_QUERIES = 256;
 
+    /// The number of measured queries that confirm a raised effort.
+    private static final int CONFIRMING_QUERIES = 2 * AMPLE_QUERIES;
+
+    /// The factor by which the mean miss rate must exceed the allowed one to suggest a first raise.
+    /// Searches that have already proved hard get no margin.
+    private static final double MEAN_RATE_MARGIN = 1.5;
+
+    /// The factor by which the recent miss rate must differ from the allowed one to suggest a step.
+    /// It is larger, because that rate rests on few queries.
+    private static final double RECENT_RATE_MARGIN = 2;
+
     /// Amounts of evidence about the best row. Two misses in close succession exceed the first, and
     /// three the second.
     private static final double WEAK_EVIDENCE = 1.2;
@@ -203,29 +214,46 @@ final class EffortController {
     }
 
     Urgency urgency() {
-      double allowed = group.allowed();
-      Urgency ifInDoubt = effort > 1 || shortfall > 0 ? Urgency.HIGH : Urgency.LOW;
+      Urgency ifInDoubt = isRaised() || shortfall > 0 ? Urgency.HIGH : Urgency.LOW;
       if (current.queries() < MIN_QUERIES) {
         return ifInDoubt;
       }
-      if (lowered.findsBestEvidence() > STRONG_EVIDENCE && lowered.recentRate() < allowed / 2) {
+      if (suggestsLowering()) {
         return Urgency.HIGH;
       }
       if (effort == MAX_EFFORT) {
         return Urgency.NONE;
       }
-      // Among many queries, weak evidence also arises by chance.
-      double suspicious = current.queries() < AMPLE_QUERIES ? WEAK_EVIDENCE : STRONG_EVIDENCE;
-      if (current.rate(0) > (effort > 1 ? 1 : 1.5) * allowed
-          || current.recentRate() > 2 * allowed
-          || current.losesBestEvidence() > suspicious) {
+      if (suggestsRaising()) {
         return Urgency.HIGH;
       }
-      boolean isInDoubt =
-          current.queries() < (effort > 1 ? 2L : 1L) * AMPLE_QUERIES
-              || current.rate(-1) > allowed
-              || current.losesBestEvidence() > WEAK_EVIDENCE;
-      return isInDoubt ? ifInDoubt : Urgency.NONE;
+      return isInDoubt() ? ifInDoubt : Urgency.NONE;
+    }
+
+    private boolean isRaised() {
+      return effort > 1;
+    }
+
+    private boolean suggestsLowering() {
+      return lowered.findsBestEvidence() > STRONG_EVIDENCE
+          && lowered.recentRate() < group.allowed() / RECENT_RATE_MARGIN;
+    }
+
+    private boolean suggestsRaising() {
+      double margin = isRaised() ? 1 : MEAN_RATE_MARGIN;
+      // Among many queries, weak evidence also arises by chance.
+      double suspicious = current.queries() < AMPLE_QUERIES ? WEAK_EVIDENCE : STRONG_EVIDENCE;
+      return current.rate(0) > margin * group.allowed()
+          || current.recentRate() > RECENT_RATE_MARGIN * group.allowed()
+          || current.losesBestEvidence() > suspicious;
+    }
+
+    /// Returns whether the measurements are too few, or too close to the target, to confirm the
+    /// effort.
+    private boolean isInDoubt() {
+      return current.queries() < (isRaised() ? CONFIRMING_QUERIES : AMPLE_QUERIES)
+          || current.rate(-1) > group.allowed()
+          || current.losesBestEvidence() > WEAK_EVIDENCE;
     }
 
     /// Takes a step if the evidence calls for one. Raising assumes that miss rates are inversely
@@ -240,7 +268,7 @@ final class EffortController {
       shortfall = isShort || staysShort ? current.rate(0) - allowed : 0;
       // Aims midway between the thresholds for raising and lowering.
       double factor = isShort ? Math.max(1.4 * current.rate(0) / allowed, 1.5) : 1;
-      double needed = effort > 1 ? FURTHER_EVIDENCE : MissStatistics.CONCLUSIVE;
+      double needed = isRaised() ? FURTHER_EVIDENCE : MissStatistics.CONCLUSIVE;
       if (current.losesBestEvidence() >= needed) {
         factor = Math.max(factor, Math.max(current.losesBestFactor(), 2));
       }
