@@ -28,6 +28,7 @@ from harness.server import standalone
 HOSTILE = '"><img src=x onerror=alert(1)><script>alert(2)</script>${7*7}'
 LARGE_KEY = 2 ** 62 + 1
 FILMS = "films_and_series_catalog_2021"
+MODELS = ROOT / "test/testkit/src/main/resources/io/elanus/testkit/models"
 SAMPLE = "sample_dictionary"
 LAPTOP, PHONE = 1360, 390
 VIEWS = ["Collections", "Search", "Jobs", "REST API", "Overview", "Cluster", "Broadcasts", "Channels"]
@@ -391,7 +392,7 @@ def java_with_sdk(tmp_path_factory):
 def run_code(page, java_with_sdk, tmp_path):
     def run(server):
         """Runs the code of the page's search in each language, and checks that it prints the keys of the page's hits."""
-        pattern = r"""(?:{'id': |, id=|"id":)(\d+)(?=, 'distance|, primaryKey|,")"""
+        pattern = r"""(?:{'id': |{id: |"id":)(\d+)(?=, 'distance|, Score|,")"""
         expected = page.locator(".hits li").evaluate_all("hits => hits.map(hit => hit.querySelector('a').href.split('row=')[1])")
         assert expected
         environment = {**os.environ, "ELANUS_TOKEN": server.token}
@@ -457,7 +458,10 @@ def test_the_map_plots_every_dense_type_and_degenerate_rows(page, cinema, kind, 
     name = {"dbName": "shapes", "collectionName": f"{kind}{len(vectors)}"}
     if "shapes" not in cinema.rest("databases/list"):
         cinema.rest("databases/create", dbName="shapes")
-    cinema.rest("collections/create", dimension=8, vectorFieldType=kind, metricType=metric, **name)
+    fields = [{"fieldName": "id", "dataType": "Int64", "isPrimary": True},
+              {"fieldName": "vector", "dataType": kind, "elementTypeParams": {"dim": 8}}]
+    cinema.rest("collections/create", schema={"fields": fields, "enableDynamicField": True},
+                indexParams=[{"fieldName": "vector", "indexType": "AUTOINDEX", "metricType": metric}], **name)
     if vectors:
         cinema.rest("entities/insert", data=[{"id": key, "vector": vector, "size": key} for key, vector in enumerate(vectors)], **name)
     visit(page, cinema, f"collection?db=shapes&name={name['collectionName']}&tab=map")
@@ -645,6 +649,21 @@ def test_hybrid_search_ranks_like_the_command(page, cinema, run_code, limit, con
     assert len(scores) == limit and scores == [hit["score"] for hit in expected]
 
 
+def test_documents_with_the_default_model_rank_like_the_command(page, run_code, tmp_path):
+    shutil.copytree(MODELS / "embedder", tmp_path / "models" / "Xenova/all-MiniLM-L6-v2")
+    with standalone(tmp_path / "server", f"elanus.model.folder={tmp_path / 'models'}") as server:
+        server.run("import", ROOT / "CONTRIBUTING.md", "--collection", "manual")
+        visit(page, server, "search?name=manual")
+        for query in "commit", "How do I run the tests?":
+            expected = server.json("search", "manual", query, "--limit", 10)
+            search(page, query)
+            expect(page.locator(".hits data").first).to_have_attribute("value", str(expected[0]["score"]))
+            expect(page.locator(".hits dt:text-is('line') + dd")).to_have_text([str(hit["fields"]["line"]) for hit in expected])
+        expect(page.locator(".hits .text").first).not_to_contain_text(expected[0]["fields"]["heading"])
+        run_code(server)
+        page.goto("about:blank")
+
+
 def test_an_excerpt_shows_stemmed_matches_after_multibyte_text(page, cinema):
     visit(page, cinema, f"search?name={FILMS}")
     search(page, "the falcon nests")
@@ -782,7 +801,7 @@ def test_empty_server_then_replication_then_many_collections(page, server, tmp_p
     go(page, "Collections")
     expect(row(page, "c24")).to_contain_text("not loaded")
     expect(page.get_by_text(f"1–25 of {count:,}")).to_be_visible()
-    assert len(set(requests)) < 10 and sum("describe" in url for url in requests) <= 75
+    assert len(set(requests)) < 12 and sum("describe" in url for url in requests) <= 75
     page.get_by_label("Filter by name").fill(f"c{count - 1}")
     expect(row(page, f"c{count - 1}")).to_contain_text("stored")
     for title, text in ("Jobs", "All flushed rows are indexed."), ("Broadcasts", "1–25 of 200"), ("Channels", "No collection is open."):

@@ -33,9 +33,20 @@ def test_hits_name_the_page_or_line(server, tmp_path):
     rows = {row["text"]: row for row in server.rows("birds")}
     assert {text: row["page"] for text, row in rows.items() if row["page"]} == {"Kite": 1, "Owl": 3, "Swift": 1, "wren()": 2}
     assert {text: row["line"] for text, row in rows.items() if not row["page"]} == {
-        "# heron": 2, "Crow & rook": 4, "Stork": 1, '{"jay": 1}': 1, "Robin": 1}
+        "# heron": 2, "Crow\n\n& rook": 4, "Stork": 1, '{"jay": 1}': 1, "Robin": 1}
     output = server.run("search", "birds", "owl wren rook").stdout
     assert all(location in output for location in ("a.pdf, page 3", "b.ipynb, cell 2", "c.html:4"))
+
+
+def test_passages_carry_the_headings_above_them(server, tmp_path):
+    write(tmp_path, {"a.md": "# Birds\n\n## Kites\n\nThey hover.", "b.rst": "Birds\n=====\n\nOwls\n----\n\nThey hoot.",
+                     "c.html": "<h1>Birds</h1>\n<h2>Small <b>wrens</b></h2>They sing.<pre># trill\n\ntrill()</pre>",
+                     "d.py": "# Birds\nfly()"})
+    sync(server, tmp_path, "sections")
+    assert {(row["line"], row["heading"], row["text"]) for row in server.rows("sections")} == {
+        (3, "Birds > Kites", "Birds > Kites\nThey hover."), (4, "Birds > Owls", "Birds > Owls\nThey hoot."),
+        (2, "Birds > Small wrens", "Birds > Small wrens\nThey sing.\n\n# trill\ntrill()"), (1, "", "# Birds\nfly()")}
+    assert server.run("search", "sections", "kite").stdout.count("Birds > Kites") == 1
 
 
 def test_the_files_are_those_that_git_does_not_ignore(server, tmp_path):

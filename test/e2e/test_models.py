@@ -90,6 +90,22 @@ def test_a_model_comes_through_a_proxy_from_a_mirror_once_per_user(tmp_path):
         assert "HTTPS_PROXY" in second.run("models", "install", "a/other", status=1).stderr
 
 
+def test_only_documents_with_the_default_model_are_ranked_by_scores(tmp_path):
+    def scores(*arguments):
+        return {hit["fields"]["id"]: hit["score"] for hit in server.json("search", *arguments, "--limit", 100)}
+
+    models = {"default": "Xenova/all-MiniLM-L6-v2", "other": "a/tiny"}
+    for model in models.values():
+        shutil.copytree(MODELS / "embedder", tmp_path / "models" / model)
+    with standalone(tmp_path / "server", f"elanus.model.folder={tmp_path / 'models'}") as server:
+        for name, model in models.items():
+            server.run("import", ROOT / "LICENSE", "--collection", name, "--model", model)
+        for query, weight in ("Who grants a patent license?", 0.03), ("patent", 0.3):
+            dense, keywords = (scores("default", query, "--field", field) for field in ("text_dense", "text_bm25"))
+            assert scores("default", query) == pytest.approx({key: dense[key] + weight * keywords.get(key, 0) for key in dense}, abs=1e-4)
+        assert 0.5 <= max(scores("other", "patent").values()) <= 1
+
+
 def test_a_dry_run_installs_nothing(server, tmp_path):
     (tmp_path / "a.txt").write_text("text")
     assert "would install" in server.run("import", tmp_path, "--collection", "notes", "--model", "a/dry", "--dry-run").stderr

@@ -148,7 +148,9 @@ final class ResultRows {
         row.hasNonNull("page")
             ? (path.endsWith(".ipynb") ? ", cell " : ", page ") + row.path("page")
             : ":" + row.path("line");
-    String text = row.path("text").asString("");
+    String heading = row.path("heading").asString("");
+    String stored = row.path("text").asString("");
+    String text = stored.startsWith(heading + "\n") ? stored.substring(heading.length()) : stored;
     List<String> lines =
         (path.matches("(?i).*\\.(mdx?|markdown)")
                 ? MARKDOWN_LINK.matcher(text).replaceAll("$1")
@@ -173,7 +175,7 @@ final class ResultRows {
     int from = Math.max(0, Math.min(best - 1, lines.size() - EXCERPT_LINES));
     return Stream.of(
                 Terminal.cell(path + location, Integer.MAX_VALUE),
-                Terminal.cell(row.path("heading").asString("")),
+                Terminal.cell(heading),
                 hit.has("score") ? "(score " + scoreOf(hit) + ")" : "")
             .filter(part -> !part.isEmpty())
             .collect(Collectors.joining("  "))

@@ -30,7 +30,7 @@ import tools.jackson.databind.node.JsonNodeFactory;
 ///
 /// Confined to the command's thread.
 final class SchemaOptions {
-  private static final String DEFAULT_MODEL = "Xenova/all-MiniLM-L6-v2";
+  static final String DEFAULT_MODEL = "Xenova/all-MiniLM-L6-v2";
   private static final String NO_MODEL = "none";
   private static final List<String> NAMES =
       List.of("embed", "split", "model", "analyzer", "primary-key", "auto-id", "type", "metric");

@@ -2,6 +2,7 @@ package io.elanus.cli;
 
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.RemoteCollection;
+import io.elanus.cli.source.DerivedFields;
 import io.elanus.common.ingest.ExactJson;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -27,13 +28,22 @@ final class SearchCommand implements Command {
   /// With the usual 60, every mediocre hit of both searches would outrank an exact match of one.
   private static final int RRF_K = 1;
 
+  /// More than for ranks, because a row that a search omits loses all of that search's score.
+  private static final int MIN_WEIGHTED_CANDIDATES = 200;
+
+  /// The weight of a BM25 score beside a cosine of the default model, from `questions.py`.
+  private static final double KEYWORD_WEIGHT = 0.03;
+
+  /// The same for a single word, which is often an identifier that means nothing to the model.
+  private static final double SINGLE_KEYWORD_WEIGHT = 0.3;
+
   @Override
   public String help() {
     return """
     Usage: elanus search COLLECTION QUERY [OPTIONS]
 
     Searches a collection. QUERY is text if the collection has an embedding or BM25 function; the hits of
-    several such fields are merged by reciprocal rank fusion. Otherwise it is a vector, such as '[0.1, 0.2]'.
+    several such fields are merged. Otherwise it is a vector, such as '[0.1, 0.2]'.
 
     Options:
       --limit N              The number of hits (default: 5).
@@ -65,9 +75,17 @@ final class SearchCommand implements Command {
     if (searches.size() == 1) {
       request.setAll(searches.getFirst());
     } else {
-      searches.forEach(search -> search.put("limit", Math.max(limit, MIN_CANDIDATES)));
+      List<Double> weights = weights(described, searches, invocation.argument(1));
+      int candidates = weights.isEmpty() ? MIN_CANDIDATES : MIN_WEIGHTED_CANDIDATES;
+      searches.forEach(search -> search.put("limit", Math.max(limit, candidates)));
       request.putArray("search").addAll(searches);
-      request.putObject("rerank").put("strategy", "rrf").putObject("params").put("k", RRF_K);
+      ObjectNode rerank = request.putObject("rerank");
+      if (weights.isEmpty()) {
+        rerank.put("strategy", "rrf").putObject("params").put("k", RRF_K);
+      } else {
+        weights.forEach(
+            rerank.put("strategy", "weighted").putObject("params").putArray("weights")::add);
+      }
     }
     JsonNode hits =
         results.read(
@@ -89,6 +107,28 @@ final class SearchCommand implements Command {
     }
     results.print(json, json, invocation.argument(1));
     return true;
+  }
+
+  /// Returns a weight for each search, or none to fuse their ranks. Scores tell a weak keyword
+  /// match from a strong one, which ranks do not, but their scale depends on the model and the
+  /// texts. The console's `search.js` makes the same choice.
+  private static List<Double> weights(JsonNode described, List<ObjectNode> searches, String query) {
+    Map<String, String> metrics = new HashMap<>();
+    for (JsonNode index : described.path("indexes")) {
+      metrics.put(index.path("fieldName").asString(), index.path("metricType").asString());
+    }
+    boolean isMeasured =
+        described.findValuesAsString("description").contains(DerivedFields.HEADINGS)
+            && described
+                .path("functions")
+                .findValuesAsString("value")
+                .contains(SchemaOptions.DEFAULT_MODEL)
+            && searches.stream()
+                .map(search -> metrics.get(search.path("annsField").asString()))
+                .toList()
+                .equals(List.of("COSINE", "BM25"));
+    double keywords = query.strip().contains(" ") ? KEYWORD_WEIGHT : SINGLE_KEYWORD_WEIGHT;
+    return isMeasured ? List.of(1.0, keywords) : List.of();
   }
 
   static boolean isVector(JsonNode field) {

@@ -6,7 +6,7 @@ import io.elanus.base.column.Column;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.cli.source.Passages.Passage;
+import io.elanus.cli.source.Splitter.Passage;
 import java.math.BigDecimal;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -41,6 +41,10 @@ public final class DerivedFields implements AutoCloseable {
   /// The description of a field that holds the [#wordsOf] the row.
   static final String ALL_TEXT = "the text of all columns, from elanus import";
 
+  /// The description of the heading of documents that [Sections] splits. Other collections keep
+  /// their [Passages], because new cuts would replace nearly all their rows.
+  public static final String HEADINGS = "the headings above the passage, from elanus import";
+
   /// The preferred name of the [#checksumField].
   public static final String CHECKSUM_NAME = "_checksum";
 
@@ -72,7 +76,7 @@ public final class DerivedFields implements AutoCloseable {
   /// @param marksRows whether rows get a checksum, which lets a synchronization remove them
   public DerivedFields(
       Input input, CollectionSchema schema, RowConverter converter, boolean marksRows) {
-    this.cursor = input.open();
+    this.cursor = input.open(hasSections(schema));
     this.converter = converter;
     this.hasDocuments = input.passageColumn() != null;
     this.lacksPages = hasDocuments && schema.field(PassageReader.PAGE) == null;
@@ -111,6 +115,11 @@ public final class DerivedFields implements AutoCloseable {
 
   public static @Nullable FieldSchema passageOf(CollectionSchema schema) {
     return find(schema, description -> description.startsWith(PASSAGE));
+  }
+
+  /// Returns whether documents are split along their structure for this collection.
+  public static boolean hasSections(CollectionSchema schema) {
+    return find(schema, HEADINGS::equals) != null;
   }
 
   private static @Nullable FieldSchema find(CollectionSchema schema, Predicate<String> test) {
@@ -205,7 +214,8 @@ public final class DerivedFields implements AutoCloseable {
 
   /// Returns whether a collection has the fields of imported documents.
   public static boolean holdsDocuments(Predicate<String> hasField) {
-    return Stream.of(PassageReader.PATH, "line", "heading", PassageReader.TEXT).allMatch(hasField);
+    return Stream.of(PassageReader.PATH, "line", PassageReader.HEADING, PassageReader.TEXT)
+        .allMatch(hasField);
   }
 
   /// Returns whether a stored row has a checksum that belongs to its key. A client that copies a

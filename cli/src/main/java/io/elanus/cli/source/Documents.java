@@ -1,5 +1,6 @@
 package io.elanus.cli.source;
 
+import io.elanus.cli.source.Sections.Syntax;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.Charset;
@@ -33,6 +34,7 @@ final class Documents implements AutoCloseable {
       Pattern.compile("(?i)(?:<meta[^<>]*charset|<\\?xml[^<>]*encoding)\\s*=[\\s\"']*([\\w-]+)");
   private static final Set<String> IMAGES = Set.of("svg", "eps", "ps", "ai", "xpm");
   private static final Set<String> MARKDOWN = Set.of("md", "markdown", "mdx", "qmd", "rmd");
+  private static final Set<String> UNDERLINED = Set.of("rst", "rest", "txt");
 
   private final TextExtractor extractor = new TextExtractor();
   private final boolean allowsSecrets;
@@ -121,7 +123,14 @@ final class Documents implements AutoCloseable {
   }
 
   /// Opens a file that has no [#obstacle], with `name` as the path in its rows.
-  FileReader open(Path file, String name, @Nullable Charset encoding, Consumer<String> notes)
+  ///
+  /// @param hasSections whether [Sections] splits it, or else [Passages]
+  FileReader open(
+      Path file,
+      String name,
+      @Nullable Charset encoding,
+      boolean hasSections,
+      Consumer<String> notes)
       throws IOException {
     boolean isOffice = isOffice(file);
     boolean isNotebook = Format.extension(file).equals("ipynb");
@@ -136,14 +145,21 @@ final class Documents implements AutoCloseable {
         throw new IOException("its end is missing");
       }
       byte[] text = isNotebook ? cellsOf(file) : extractor.textOf(file, ofHtml);
-      String content = new String(text, StandardCharsets.UTF_8);
+      Syntax syntax = isOffice ? Syntax.MARKDOWN : isNotebook ? Syntax.PLAIN : Syntax.HTML;
+      String content =
+          Sections.MARK.matcher(new String(text, StandardCharsets.UTF_8)).replaceAll("");
       if (content.chars().filter(each -> each == '\f').count() > MAX_PAGES) {
         throw new IOException("it has more than " + MAX_PAGES + " pages");
       } else if (!allowsSecrets && Secrets.containsKey(content)) {
         throw new Secrets.PrivateKeyException();
       } else if (!content.isBlank()) {
         return new PassageReader(
-            file, name, new CountingInput(text), /* encoding= */ null, isOffice, notes);
+            file,
+            name,
+            new CountingInput(hasSections ? text : content.getBytes(StandardCharsets.UTF_8)),
+            /* encoding= */ null,
+            splitter(syntax, hasSections),
+            notes);
       } else if (isOffice || isNotebook) {
         throw new IOException("it has no text; text in images is not recognized");
       }
@@ -152,13 +168,17 @@ final class Documents implements AutoCloseable {
       notes.accept("HTML is read with its markup, which the documents extra would remove");
     }
     Charset known = encoding == null ? Encodings.detect(file, notes) : encoding;
+    String extension = Format.extension(file);
+    Syntax syntax =
+        MARKDOWN.contains(extension)
+            ? Syntax.MARKDOWN
+            : UNDERLINED.contains(extension) ? Syntax.UNDERLINED : Syntax.PLAIN;
     return new PassageReader(
-        file,
-        name,
-        new CountingInput(file),
-        known,
-        MARKDOWN.contains(Format.extension(file)),
-        notes);
+        file, name, new CountingInput(file), known, splitter(syntax, hasSections), notes);
+  }
+
+  private static Splitter splitter(Syntax syntax, boolean hasSections) {
+    return hasSections ? new Sections(syntax) : new Passages(syntax == Syntax.MARKDOWN);
   }
 
   /// Returns the sources of a Jupyter notebook's cells as pages.

@@ -1,6 +1,6 @@
 package io.elanus.cli.source;
 
-import io.elanus.cli.source.Passages.Passage;
+import io.elanus.cli.source.Splitter.Passage;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.Charset;
@@ -11,13 +11,14 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Reads the [Passages] of a document, as rows with the columns `path`, `page`, `line`, `heading`
-/// and `text`. The lines of each page are numbered from 1.
+/// Reads the passages of a document, as rows with the columns `path`, `page`, `line`, `heading` and
+/// `text`. The lines of each page are numbered from 1.
 ///
 /// Not thread-safe.
 final class PassageReader implements FileReader {
   static final String PATH = "path";
   static final String PAGE = "page";
+  static final String HEADING = "heading";
   static final String TEXT = "text";
 
   private final Path file;
@@ -25,7 +26,7 @@ final class PassageReader implements FileReader {
   private final @Nullable Charset encoding;
   private final CountingInput input;
   private final BufferedReader lines;
-  private final Passages passages;
+  private final Splitter passages;
   private final Consumer<String> notes;
   private boolean hasEnded;
 
@@ -37,14 +38,14 @@ final class PassageReader implements FileReader {
       String name,
       CountingInput input,
       @Nullable Charset encoding,
-      boolean isMarkdown,
+      Splitter passages,
       Consumer<String> notes)
       throws IOException {
     this.file = file;
     this.name = name;
     this.encoding = encoding;
     this.notes = notes;
-    this.passages = new Passages(isMarkdown);
+    this.passages = passages;
     this.input = input;
     this.lines =
         new BufferedReader(input.reader(encoding == null ? StandardCharsets.UTF_8 : encoding));
@@ -77,7 +78,7 @@ final class PassageReader implements FileReader {
             .put(PATH, name)
             .put(PAGE, next.page() == 0 ? null : Integer.valueOf(next.page()))
             .put("line", next.line())
-            .put("heading", next.heading())
+            .put(HEADING, next.heading())
             .put(TEXT, next.text());
     return new Row(row, file, next.line(), next.text().length());
   }

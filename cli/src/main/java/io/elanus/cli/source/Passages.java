@@ -6,11 +6,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// Splits lines of text into passages that fit the input of a small embedding model. A passage ends
-/// at a Markdown heading, and otherwise at a paragraph, line or word where possible.
+/// Splits the texts of a table, and the documents of a collection that [Sections] has not filled. A
+/// passage ends at a Markdown heading, and otherwise at a paragraph, line or word where possible.
 ///
 /// Not thread-safe.
-public final class Passages {
+public final class Passages implements Splitter {
   /// About 250 tokens of English.
   private static final int MAX_CHARS = 1000;
 
@@ -21,10 +21,6 @@ public final class Passages {
   private static final int MAX_FINE_LINES = 100_000;
 
   private static final Pattern HEADING = Pattern.compile("#{1,6} +(.*)");
-
-  /// A passage with the 1-based number of its first `line`, and the last `heading` before it. The
-  /// `page` is 0 in a text without pages.
-  record Passage(int page, long line, String heading, String text) {}
 
   private final boolean isMarkdown;
   private final StringBuilder passage = new StringBuilder();
@@ -47,22 +43,24 @@ public final class Passages {
   }
 
   /// An ideograph is a token of its own, and a model reads at most 512.
-  private static int maxCharsOf(String text) {
+  static int maxCharsOf(String text) {
     return text.codePoints().anyMatch(Character::isIdeographic) ? MAX_CHARS / 2 : MAX_CHARS;
   }
 
-  /// Removes and returns the next complete passage, or returns null if there is none yet.
-  @Nullable Passage poll() {
+  @Override
+  public @Nullable Passage poll() {
     return ready.poll();
   }
 
-  void startPage() {
+  @Override
+  public void startPage() {
     endPassage();
     page++;
     lineNumber = 0;
   }
 
-  void add(String rawLine) {
+  @Override
+  public void add(String rawLine) {
     lineNumber++;
     String line = rawLine.stripTrailing();
     maxChars = Math.min(maxChars, maxCharsOf(line));
@@ -102,8 +100,8 @@ public final class Passages {
     }
   }
 
-  /// Completes the current passage, as at the end of the text.
-  void endPassage() {
+  @Override
+  public void endPassage() {
     String text = passage.toString().strip();
     if (!text.isEmpty()) {
       ready.add(new Passage(page, firstLine, heading, text));

@@ -469,6 +469,9 @@ public final class SchemaInference {
             : FieldSchema.Flags.NONE.nullable(!isEmbedded && !type.isVector());
     String description =
         isEmbedded ? joinedDescription : profile.hasBytes() ? RowConverter.BASE64 : "";
+    if (hasDocuments && column.equals(PassageReader.HEADING)) {
+      description = DerivedFields.HEADINGS;
+    }
     return new FieldSchema(
         new FieldId(0), name, description, type, element, flags, params, /* defaultValue= */ null);
   }

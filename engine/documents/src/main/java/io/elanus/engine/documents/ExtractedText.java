@@ -13,12 +13,20 @@ import org.xml.sax.Attributes;
 import org.xml.sax.helpers.DefaultHandler;
 
 /// Collects the text of a document. A line with a form feed precedes each page, slide or sheet, and
-/// a heading starts with `# `.
+/// a heading starts with `# `. HTML keeps the lines of its source, so its blocks are separated by
+/// marks instead: the level of the heading that follows, or 0, between two characters U+001F.
 ///
 /// Not thread-safe.
 final class ExtractedText extends DefaultHandler {
   private static final int MAX_CHARS = 16_000_000;
   private static final Set<String> PAGES = Set.of("page", "slide", "sheet", "slide-content");
+
+  /// Counts as white space, so that a mark does not change the text around it.
+  private static final char MARK = '\u001f';
+
+  /// The elements in which no block starts.
+  private static final Set<String> UNDIVIDED =
+      Set.of("pre", "table", "h1", "h2", "h3", "h4", "h5", "h6");
 
   private final StringBuilder text = new StringBuilder();
   private long line = 1;
@@ -36,11 +44,26 @@ final class ExtractedText extends DefaultHandler {
     if (separates(node) || separates(node.previousSibling())) {
       append(text.isEmpty() || Character.isWhitespace(text.charAt(text.length() - 1)) ? "" : " ");
     }
+    if (node instanceof Element element && element.normalName().matches("h[1-6]")) {
+      text.append(MARK).append(element.normalName().charAt(1)).append(MARK);
+    } else if (startsBlock(node)) {
+      text.append(MARK).append(0).append(MARK);
+    }
     if (node instanceof TextNode words) {
       append("\n".repeat((int) Math.max(0, node.sourceRange().start().lineNumber() - line)));
       boolean isOneLine = node.sourceRange().end().lineNumber() <= line;
       append(words.getWholeText().replaceAll(isOneLine ? "[\\h\\s]+" : "[\\h\\r]+", " "));
     }
+  }
+
+  private static boolean startsBlock(Node node) {
+    Node previous = node.previousSibling();
+    if (previous != null && UNDIVIDED.contains(previous.normalName())) {
+      return true;
+    }
+    return node instanceof Element element
+        && element.isBlock()
+        && element.parents().stream().map(Element::normalName).noneMatch(UNDIVIDED::contains);
   }
 
   private static boolean separates(@Nullable Node node) {
@@ -77,7 +100,7 @@ final class ExtractedText extends DefaultHandler {
       throw new IllegalStateException("it has more than " + MAX_CHARS + " characters");
     }
     line += part.chars().filter(each -> each == '\n').count();
-    text.append(part.replace('\f', ' '));
+    text.append(part.replace('\f', ' ').replace(MARK, ' '));
   }
 
   @Override

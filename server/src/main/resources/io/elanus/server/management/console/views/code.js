@@ -20,10 +20,11 @@ function python({uri, needsToken, route, request, typeOf, keyType}) {
     return format && Array.isArray(value) ? format.replace('%', quote(value)) : quote(value);
   };
   const query = ({annsField, data, ids}) => (ids ? `ids=[${keyType === 'Int64' ? ids[0] : quote(ids[0])}]` : `data=[${vectorOf(annsField, data[0])}]`);
+  const ranker = ({k, weights}) => (weights ? `WeightedRanker(${weights.join(', ')}, norm_score=False)` : `RRFRanker(${k})`);
   const members = route === 'entities/search'
     ? [`${query(request)},`, `anns_field=${quote(request.annsField)},`, request.filter && `filter=${quote(request.filter)},`]
     : ['reqs=[', ...request.search.map(each => `    pymilvus.AnnSearchRequest(${query(each)}, anns_field=${quote(each.annsField)}, param={}, `
-      + `limit=${each.limit}${each.filter ? `, expr=${quote(each.filter)}` : ''}),`), '],', `ranker=pymilvus.RRFRanker(${request.rerank.params.k}),`];
+      + `limit=${each.limit}${each.filter ? `, expr=${quote(each.filter)}` : ''}),`), '],', `ranker=pymilvus.${ranker(request.rerank.params)},`];
   const imports = [needsToken && 'os', typeOf(request.annsField) === 'Int8Vector' && 'numpy', 'pymilvus'].filter(Boolean);
   return `${imports.map(name => `import ${name}`).join('\n')}
 
@@ -48,6 +49,8 @@ function java({uri, needsToken, route, request, typeOf, keyType}) {
   };
   const list = ({annsField, data}) => `List.of(${vectorOf(annsField, data[0])})`;
   const filter = each => (each.filter ? `.filter(${quote(each.filter)})` : '');
+  const ranker = ({k, weights}) =>
+    (weights ? `WeightedRanker.builder().weights(List.of(${weights.map(each => `${each}f`).join(', ')}))` : `RRFRanker.builder().k(${k})`);
   const outputs = `(List.of(${names(request.outputFields)}))`;
   const [type, method, members] = route === 'entities/search' ? ['SearchReq', 'search', [
     request.ids ? `.ids(List.of(${keyType === 'Int64' ? `${request.ids[0]}L` : quote(request.ids[0])}))` : `.data(${list(request)})`,
@@ -56,7 +59,7 @@ function java({uri, needsToken, route, request, typeOf, keyType}) {
     '.searchRequests(List.of(',
     ...request.search.map((each, i) => `    AnnSearchReq.builder().vectors(${list(each)}).vectorFieldName(${quote(each.annsField)})`
       + `${filter(each)}.limit(${each.limit}).build()${i < request.search.length - 1 ? ',' : '))'}`),
-    `.ranker(io.milvus.v2.service.vector.request.ranker.RRFRanker.builder().k(${request.rerank.params.k}).build())`, `.outFields${outputs}`,
+    `.ranker(io.milvus.v2.service.vector.request.ranker.${ranker(request.rerank.params)}.build())`, `.outFields${outputs}`,
   ]];
   return `import io.milvus.v2.client.*;
 import io.milvus.v2.common.ConsistencyLevel;

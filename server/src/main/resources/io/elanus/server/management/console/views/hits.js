@@ -61,18 +61,20 @@ function Marked({text, ranges = [], isWhole}) {
 }
 
 /**
- * Returns `hit` with a passage of a Markdown file as plain text: without its heading, link targets, emphasis and table rules.
+ * Returns `hit` with a passage as plain text: without its heading, and from Markdown without link targets, emphasis and table rules.
  * A passage is a fragment, which a Markdown renderer would misread.
  */
 export function withoutMarkup(hit) {
-  if (!/\.(mdx?|markdown)$/i.test(hit.path) || typeof hit.text !== 'string' || hit.text.length > MAX_PASSAGE_CHARS) return hit;
+  if (typeof hit.text !== 'string' || hit.text.length > MAX_PASSAGE_CHARS) return hit;
+  const body = hit.heading && hit.text.startsWith(`${hit.heading}\n`) ? hit.text.slice(hit.heading.length + 1) : hit.text;
+  if (!/\.(mdx?|markdown)$/i.test(hit.path)) return body === hit.text ? hit : {...hit, [SOURCE]: hit.text, text: body};
   const plain = prose => prose
     .replace(/^#+ (.*)\n/gm, (line, heading) => heading === hit.heading ? '' : `${heading}\n`)
     .replace(/^\|[-:| ]+$|<!--.*?-->/gm, '')
     .replace(/!?\[([^[\]]*)]\([^()\s]*\)/g, '$1')
     .replace(/(\*\*|`)(\S.*?)\1/g, '$2')
     .replace(/^\|(.*)\|$/gm, (line, cells) => cells.replaceAll(' | ', ' · '));
-  const text = hit.text.split(/^```.*$/m).map((part, i) => i % 2 ? part : plain(part)).join('');
+  const text = body.split(/^```.*$/m).map((part, i) => i % 2 ? part : plain(part)).join('');
   return {...hit, [SOURCE]: hit.text, text: text.replace(/\n+/g, '\n').trim()};
 }
 

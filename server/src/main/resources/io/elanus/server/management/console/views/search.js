@@ -12,7 +12,9 @@ import {VectorMap, plottableFields} from './map.js';
 
 // Not a valid name of a field.
 const HYBRID = 'all (hybrid)';
-const MIN_CANDIDATES = 50;
+const MIN_CANDIDATES = 50, MIN_WEIGHTED_CANDIDATES = 200;
+const KEYWORD_WEIGHT = 0.03, SINGLE_KEYWORD_WEIGHT = 0.3;
+const HEADINGS = 'the headings above the passage, from elanus import', DEFAULT_MODEL = 'Xenova/all-MiniLM-L6-v2';
 const MAX_SUGGESTIONS = 50;
 const PLACEHOLDERS = {text: 'What are you looking for?', vector: '[0.1, 0.2, …]', row: 'The primary key of a row'};
 
@@ -26,14 +28,27 @@ function queryMembers(mode, query) {
   }
 }
 
+/** Scores are fused for the passages and the model with which the weights were measured, and ranks otherwise. */
+function fusionOf({fields, functions, indexes}, annsFields, query) {
+  const metrics = annsFields.map(name => indexes.find(index => index.fieldName === name)?.metricType);
+  const isMeasured = fields.some(field => field.description === HEADINGS) && metrics.join() === 'COSINE,BM25'
+    && functions.some(each => each.params?.some(param => param.value === DEFAULT_MODEL));
+  const weights = [1, query.trim().includes(' ') ? KEYWORD_WEIGHT : SINGLE_KEYWORD_WEIGHT];
+  return isMeasured
+    ? {candidates: MIN_WEIGHTED_CANDIDATES, rerank: {strategy: 'weighted', params: {weights}}}
+    : {candidates: MIN_CANDIDATES, rerank: {strategy: 'rrf', params: {k: 1}}};
+}
+
 /** Returns the same request as `elanus search` (SearchCommand) sends, so that both rank alike. */
 function searchRequest(dbName, collection, annsFields, {mode, query, filter, limit, consistencyLevel}) {
   const target = {dbName, collectionName: collection.collectionName};
   const output = {limit: Number(limit), outputFields: api.scalarFields(collection), consistencyLevel};
   const searches = annsFields.map(annsField => ({annsField, ...queryMembers(mode, query), filter}));
-  return searches.length === 1 ? {route: 'entities/search', request: {...target, ...searches[0], ...output}} : {
+  if (searches.length === 1) return {route: 'entities/search', request: {...target, ...searches[0], ...output}};
+  const {candidates, rerank} = fusionOf(collection, annsFields, query);
+  return {
     route: 'entities/hybrid_search',
-    request: {...target, search: searches.map(each => ({...each, limit: Math.max(limit, MIN_CANDIDATES)})), rerank: {strategy: 'rrf', params: {k: 1}}, ...output},
+    request: {...target, search: searches.map(each => ({...each, limit: Math.max(limit, candidates)})), rerank, ...output},
   };
 }
 
@@ -58,7 +73,7 @@ function Results({db, collection, search, session}) {
         ${plottableFields(collection).length > 0 && html`<${VectorMap} db=${db} collection=${collection} annsField=${search.annsField}
           hitKeys=${state.data?.hits.map(hit => hit[api.keyField(collection)])} />`}
         ${state.data && html`
-          <${Explanation} root=${state.data.explain} hint=${annsFields.length > 1 && `Each of ${annsFields.join(', ')} is searched, and the ranks are fused.`} />
+          <${Explanation} root=${state.data.explain} hint=${annsFields.length > 1 && `Each of ${annsFields.join(', ')} is searched, and the hits are merged.`} />
           <${Code} session=${session} collection=${collection} ...${state.data.call} />`}
       </div>
     </div>`;
