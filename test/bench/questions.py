@@ -11,11 +11,10 @@ import tempfile
 import tomllib
 from pathlib import Path
 
-from real_folders import SENTENCE
-
 from harness import Failure
 from harness.cli import new_parser, report, run_script
 from harness.server import standalone
+from real_folders import SENTENCE
 
 MANUALS = tomllib.loads(Path(__file__).with_suffix(".toml").read_text())
 IDENTIFIER = re.compile(r"\b[A-Za-z]+(?:_[A-Za-z]+)+\b|\b[A-Za-z][a-z]+(?:[A-Z][a-z]+)+\b")

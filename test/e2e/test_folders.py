@@ -39,7 +39,7 @@ def test_hits_name_the_page_or_line(server, tmp_path):
 
 
 def test_passages_carry_the_headings_above_them(server, tmp_path):
-    write(tmp_path, {"a.md": "# Birds\n\n## Kites\n\nThey hover.", "b.rst": "Birds\n=====\n\nOwls\n----\n\nThey hoot.",
+    write(tmp_path, {"a.markdown": "# Birds\n\n## Kites\n\nThey hover.", "b.rst": "Birds\n=====\n\nOwls\n----\n\nThey hoot.",
                      "c.html": "<h1>Birds</h1>\n<h2>Small <b>wrens</b></h2>They sing.<pre># trill\n\ntrill()</pre>",
                      "d.py": "# Birds\nfly()"})
     sync(server, tmp_path, "sections")

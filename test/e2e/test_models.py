@@ -100,9 +100,13 @@ def test_only_documents_with_the_default_model_are_ranked_by_scores(tmp_path):
     with standalone(tmp_path / "server", f"elanus.model.folder={tmp_path / 'models'}") as server:
         for name, model in models.items():
             server.run("import", ROOT / "LICENSE", "--collection", name, "--model", model)
-        for query, weight in ("Who grants a patent license?", 0.03), ("patent", 0.3):
+        texts = {row["id"]: " ".join(row["text"].lower().split()) for row in server.rows("default", ["text"])}
+        for query in "Who grants a patent license?", "patent litigation", 'the "\\ \n{a}\t\x01 é😀', "patent " * 3000:
             dense, keywords = (scores("default", query, "--field", field) for field in ("text_dense", "text_bm25"))
-            assert scores("default", query) == pytest.approx({key: dense[key] + weight * keywords.get(key, 0) for key in dense}, abs=1e-4)
+            expected = {key: dense[key] + (0.33 if query in texts[key] else 0.03) * keywords.get(key, 0) for key in dense}
+            assert scores("default", query) == pytest.approx(expected, rel=1e-4, abs=1e-4)
+        assert scores("default", "patent litigation", "--filter", "line < 0 or line > 1000") == {}
+        assert len(scores("default", "to be")) == len(texts)
         assert 0.5 <= max(scores("other", "patent").values()) <= 1
 
 

@@ -43,7 +43,14 @@ final class ResultRows {
   private static final Pattern WRAPPED_LINE = Pattern.compile(".{1,116}(?: |$)|.{116}");
   private static final Pattern NOT_IN_WORD =
       Pattern.compile("[^\\p{L}\\p{N}]+|(?<=\\p{IsIdeographic})");
-  private static final Pattern MARKDOWN_LINK = Pattern.compile("!?\\[([^\\[\\]]*)]\\([^()\\s]*\\)");
+
+  /// A line that is wrapped anyway, and whose sentence continues in the next one.
+  private static final Pattern BROKEN_SENTENCE =
+      Pattern.compile("(?m)^(.{117,})\n *(?=[\\p{Ll}`])");
+
+  /// A link, whose label is group 1, a comment or a code fence.
+  private static final Pattern MARKDOWN_MARKUP =
+      Pattern.compile("(?m)!?\\[([^\\[\\]]*)]\\([^()\\s]*\\)|^<!--.*-->$|^```\\w*$");
 
   private final Invocation invocation;
   private final RemoteCollection collection;
@@ -140,6 +147,11 @@ final class ResultRows {
                 : table(hits));
   }
 
+  private static String withoutMarkup(String markdown) {
+    String plain = MARKDOWN_MARKUP.matcher(markdown).replaceAll("$1");
+    return BROKEN_SENTENCE.matcher(plain).replaceAll("$1 ");
+  }
+
   /// Formats the location of a passage as editors read it, and the lines that fit `query` best.
   private static String passage(JsonNode hit, String query) {
     JsonNode row = hit.path("fields");
@@ -152,9 +164,7 @@ final class ResultRows {
     String stored = row.path("text").asString("");
     String text = stored.startsWith(heading + "\n") ? stored.substring(heading.length()) : stored;
     List<String> lines =
-        (path.matches("(?i).*\\.(mdx?|markdown)")
-                ? MARKDOWN_LINK.matcher(text).replaceAll("$1")
-                : text)
+        (path.matches("(?i).*\\.(mdx?|markdown)") ? withoutMarkup(text) : text)
             .lines()
             .filter(line -> !wordsOf(line).isEmpty())
             .flatMap(line ->

@@ -31,11 +31,10 @@ final class SearchCommand implements Command {
   /// More than for ranks, because a row that a search omits loses all of that search's score.
   private static final int MIN_WEIGHTED_CANDIDATES = 200;
 
-  /// The weight of a BM25 score beside a cosine of the default model, from `questions.py`.
-  private static final double KEYWORD_WEIGHT = 0.03;
-
-  /// The same for a single word, which is often an identifier that means nothing to the model.
-  private static final double SINGLE_KEYWORD_WEIGHT = 0.3;
+  /// The weights of the default model's cosine, of the BM25 score, and of that score again in a
+  /// passage that contains the query as a phrase. An identifier or a quoted sentence often means
+  /// little to the model. They come from `questions.py`.
+  private static final List<Double> WEIGHTS = List.of(1.0, 0.03, 0.3);
 
   @Override
   public String help() {
@@ -74,18 +73,16 @@ final class SearchCommand implements Command {
     ResultRows results = new ResultRows(invocation, collection, described);
     if (searches.size() == 1) {
       request.setAll(searches.getFirst());
-    } else {
-      List<Double> weights = weights(described, searches, invocation.argument(1));
-      int candidates = weights.isEmpty() ? MIN_CANDIDATES : MIN_WEIGHTED_CANDIDATES;
-      searches.forEach(search -> search.put("limit", Math.max(limit, candidates)));
+    } else if (fusesScores(described, searches)) {
+      searches.add(phraseSearch(searches.getLast(), invocation.argument(1)));
+      searches.forEach(search -> search.put("limit", Math.max(limit, MIN_WEIGHTED_CANDIDATES)));
       request.putArray("search").addAll(searches);
-      ObjectNode rerank = request.putObject("rerank");
-      if (weights.isEmpty()) {
-        rerank.put("strategy", "rrf").putObject("params").put("k", RRF_K);
-      } else {
-        weights.forEach(
-            rerank.put("strategy", "weighted").putObject("params").putArray("weights")::add);
-      }
+      ObjectNode rerank = request.putObject("rerank").put("strategy", "weighted");
+      WEIGHTS.forEach(rerank.putObject("params").putArray("weights")::add);
+    } else {
+      searches.forEach(search -> search.put("limit", Math.max(limit, MIN_CANDIDATES)));
+      request.putArray("search").addAll(searches);
+      request.putObject("rerank").put("strategy", "rrf").putObject("params").put("k", RRF_K);
     }
     JsonNode hits =
         results.read(
@@ -109,26 +106,29 @@ final class SearchCommand implements Command {
     return true;
   }
 
-  /// Returns a weight for each search, or none to fuse their ranks. Scores tell a weak keyword
-  /// match from a strong one, which ranks do not, but their scale depends on the model and the
-  /// texts. The console's `search.js` makes the same choice.
-  private static List<Double> weights(JsonNode described, List<ObjectNode> searches, String query) {
-    Map<String, String> metrics = new HashMap<>();
-    for (JsonNode index : described.path("indexes")) {
-      metrics.put(index.path("fieldName").asString(), index.path("metricType").asString());
-    }
-    boolean isMeasured =
-        described.findValuesAsString("description").contains(DerivedFields.HEADINGS)
-            && described
-                .path("functions")
-                .findValuesAsString("value")
-                .contains(SchemaOptions.DEFAULT_MODEL)
-            && searches.stream()
-                .map(search -> metrics.get(search.path("annsField").asString()))
-                .toList()
-                .equals(List.of("COSINE", "BM25"));
-    double keywords = query.strip().contains(" ") ? KEYWORD_WEIGHT : SINGLE_KEYWORD_WEIGHT;
-    return isMeasured ? List.of(1.0, keywords) : List.of();
+  /// Returns whether the [#WEIGHTS] apply. Scores tell a weak keyword match from a strong one,
+  /// which ranks do not, but their scale depends on the model and the texts. The console's
+  /// `search.js` makes the same choice.
+  private static boolean fusesScores(JsonNode described, List<ObjectNode> searches) {
+    return described.findValuesAsString("description").contains(DerivedFields.HEADINGS)
+        && described
+            .path("functions")
+            .findValuesAsString("value")
+            .contains(SchemaOptions.DEFAULT_MODEL)
+        && described.path("indexes").findValuesAsString("metricType").contains("COSINE")
+        && searches.stream()
+            .map(search -> search.path("annsField").asString())
+            .toList()
+            .equals(List.of("text_dense", "text_bm25"));
+  }
+
+  /// Returns a copy of `search` for the passages that contain the words of `query` in their order.
+  private static ObjectNode phraseSearch(ObjectNode search, String query) {
+    String phrase = "phrase_match(text, " + JsonNodeFactory.instance.stringNode(query) + ")";
+    String filter = search.path("filter").asString();
+    return search
+        .deepCopy()
+        .put("filter", filter.isBlank() ? phrase : "(" + filter + ") and " + phrase);
   }
 
   static boolean isVector(JsonNode field) {

@@ -463,6 +463,9 @@ public final class SchemaInference {
       params.put("enable_analyzer", "true");
       params.put("analyzer_params", analyzerOf(column));
     }
+    if (isEmbedded && hasDocuments) {
+      params.put(TypeParamKeys.ENABLE_MATCH, "true");
+    }
     FieldSchema.Flags flags =
         isKey
             ? FieldSchema.Flags.PRIMARY_KEY

@@ -39,9 +39,11 @@ final class Sections implements Splitter {
   private static final int MAX_SECTIONS = 50_000;
 
   private static final Pattern HEADING = Pattern.compile("(#{1,6}) +(.*?)(?: #+)?");
+  private static final Pattern YAML_KEY = Pattern.compile("[\\w-]+:");
   private static final Pattern TITLE = Pattern.compile("title: +([\"']?)(.+)\\1");
   private static final Pattern RULE = Pattern.compile("([-=~^*#+\"'`_])\\1{2,}+");
-  private static final Pattern FENCE = Pattern.compile("\\s*+(`{3,}+(?!.*`)|~{3,}+)");
+  private static final Pattern FENCE =
+      Pattern.compile("\\s*+(?:[-*+] +|\\d+[.)] +)?(`{3,}+(?!.*`)|~{3,}+)");
   private static final Pattern TABLE_RULE = Pattern.compile("(?=.*\\|)(?=.*-)[-:| ]++");
   private static final Pattern ATTACHED = Pattern.compile("[\\s|]|```|~~~|\\.\\. code|::");
   private static final Pattern WORDS = Pattern.compile("(?s).{1,100}(?: |\\z)|.{1,100}");
@@ -144,8 +146,9 @@ final class Sections implements Splitter {
   private void addMarkdown(String line) {
     Matcher opening = FENCE.matcher(line);
     Matcher title = HEADING.matcher(line);
-    if (lineNumber == 1 && line.equals("---")) {
-      fence = line; // Front matter.
+    if (lineNumber == 2 && previous.equals("---") && YAML_KEY.matcher(line).lookingAt()) {
+      fence = previous; // Front matter.
+      addFenced(line);
     } else if (opening.lookingAt()) {
       startsBlock = true;
       append(line);
@@ -170,8 +173,13 @@ final class Sections implements Splitter {
     boolean isFrontMatter = fence.equals("---");
     boolean closes = line.strip().startsWith(fence) && RULE.matcher(line.strip()).matches();
     Matcher title = TITLE.matcher(line);
-    if (isFrontMatter && line.length() <= MAX_HEADING_CHARS && title.matches()) {
-      setHeading(1, title.group(2));
+    if (isFrontMatter
+        && heading.isEmpty()
+        && line.length() <= MAX_HEADING_CHARS
+        && title.matches()) {
+      heading = title.group(2);
+      headings.put(0, heading);
+      headingLine = lineNumber;
     } else if (!(isFrontMatter && closes)) {
       append(line);
     }
@@ -218,22 +226,25 @@ final class Sections implements Splitter {
     }
     long line = block.getFirst().line;
     remove(block);
+    headings.tailMap(level).clear();
+    headings.put(level, title);
+    String path = pathFrom(0);
+    for (int outermost = 1; path.length() > MAX_HEADING_CHARS; outermost++) {
+      path = pathFrom(outermost);
+    }
+    // The previous section needs no passage of its own if the next one repeats all that it says.
+    boolean repeatsHeading = heading.isEmpty() || (path + " > ").startsWith(heading + " > ");
     boolean isShortPreamble = sections == 1 && pendingChars < MIN_CHARS;
-    boolean isEmptyParent = pieces.isEmpty() && headings.ceilingKey(level) == null;
-    if (!isShortPreamble && !isEmptyParent) {
+    if (!repeatsHeading || !(pieces.isEmpty() || isShortPreamble)) {
       endPassage();
     }
-    setHeading(level, title);
+    heading = path;
     headingLine = line;
   }
 
-  private void setHeading(int level, String title) {
-    headings.tailMap(level).clear();
-    headings.put(level, title);
-    heading = String.join(" > ", headings.values());
-    for (int outer = 1; heading.length() > MAX_HEADING_CHARS; outer++) {
-      heading = String.join(" > ", headings.tailMap(outer).values());
-    }
+  /// The title of front matter has level 0, and is often also the first heading.
+  private String pathFrom(int level) {
+    return headings.tailMap(level).values().stream().distinct().collect(Collectors.joining(" > "));
   }
 
   private void append(String line) {
@@ -275,7 +286,12 @@ final class Sections implements Splitter {
     List<Piece> taken = pieces.subList(0, countToTake(maxChars - start.length()));
     String text = (start + join(taken)).strip();
     if (!text.isEmpty()) {
-      ready.add(new Passage(page, headingLine > 0 ? headingLine : first.line, heading, text));
+      ready.add(
+          new Passage(
+              page,
+              headingLine > 0 ? Math.min(headingLine, first.line) : first.line,
+              heading,
+              text));
     }
     headingLine = 0;
     remove(taken);

@@ -46,6 +46,31 @@ final class SectionsTest {
   }
 
   @Test
+  void noHeadingIsLost() {
+    String outer = "Alpha ".repeat(20).strip();
+    String inner = "Beta ".repeat(20).strip();
+
+    assertThat(texts(Syntax.MARKDOWN, "---\ntitle: Birds\n---")).containsExactly("Birds");
+    assertThat(texts(Syntax.MARKDOWN, "---\ntitle: Birds\n---\n# Birds\nA\n# Bats\nB"))
+        .containsExactly("Birds\nA", "Birds > Bats\nB");
+    assertThat(texts(Syntax.MARKDOWN, "# " + outer + "\n## " + inner + "\nA"))
+        .containsExactly(outer, inner + "\nA");
+  }
+
+  @Test
+  void headingsFollowARuleInTheFirstLineAndCodeInAList() {
+    assertThat(split(Syntax.MARKDOWN, "---\n# Birds\n- ```sh\n  fly\n  ```\n## Owls\nHoot."))
+        .extracting(Passage::heading)
+        .containsExactly("Birds", "Birds > Owls");
+  }
+
+  @Test
+  void aShortPreambleKeepsItsLine() {
+    assertThat(split(Syntax.MARKDOWN, "Draft.\n\n# Birds\nThey fly."))
+        .containsExactly(new Passage(0, 1, "Birds", "Birds\nDraft.\n\nThey fly."));
+  }
+
+  @Test
   void underlinesGetTheirLevelsInTheOrderOfAppearance() {
     String text = "=====\nBirds\n=====\n\nKites\n=====\nA\n\nFood\n````\nB\n\nOwls\n====\nC";
 
