@@ -424,8 +424,11 @@ def test_from_an_empty_server_to_a_search_its_map_and_its_code(page, run_code, t
         expect(hover_on_a_hit(page)).to_contain_text("definition")
         screenshot(page, "sample")
         if token:
-            search(page, "teeth")
-            expect(page.locator(".hits mark").first).to_have_text("teeth")
+            page.get_by_role("link", name="Find similar").first.click()
+            expect(page.get_by_label("Search by")).to_have_value("row")
+            page.get_by_label("Search by").select_option("text")
+            search(page, "aircraft")
+            expect(page.locator(".hits mark").first).to_have_text("aircraft")
         run_code(server)
         go(page, "Collections")
         expect(row(page, SAMPLE)).to_contain_text(re.compile(r"955\s*[\d.]+ MB"))
@@ -544,6 +547,65 @@ def test_forms_create_a_collection_and_change_its_rows(page, site):
     page.get_by_role("link", name="forms").click()
     press(page, "Create collection")
     expect(submit(page, "Create", collectionName="notes", dim="2")).to_contain_text("already exists")
+
+
+def test_forms_neither_confuse_rows_with_one_key_nor_change_line_breaks(page, site):
+    site.rest("databases/create", dbName="repeats")
+    name = {"dbName": "repeats", "collectionName": "notes"}
+    stored = lambda: site.rest("entities/query", outputFields=["text"], consistencyLevel="Strong", **name)
+    site.rest("collections/create", dimension=2, **name)
+    site.rest("collections/fields/add", **name,
+              schema={"fieldName": "text", "dataType": "VarChar", "nullable": True, "elementTypeParams": {"max_length": 100}})
+    site.rest("partitions/create", partitionName="second", **name)
+    site.rest("partitions/load", partitionNames=["second"], **name)
+    for partition, key, text in ("_default", 1, "twin"), ("second", 1, "twin"), ("second", 2, "one\r\ntwo"):
+        site.rest("entities/insert", partitionName=partition, data=[{"id": key, "vector": [1, 0], "text": text}], **name)
+    visit(page, site, "collection?db=repeats&name=notes")
+    press(row(page, "twin"), "Edit")
+    expect(page.get_by_role("dialog")).to_contain_text("2 rows have this primary key")
+    press(page, "Cancel")
+    press(row(page, "twin"), "Delete")
+    expect(submit(page, "Delete")).to_contain_text("2 rows have this primary key")
+    assert len(stored()) == 2
+    expect(submit(page, "Delete")).to_be_hidden()
+    expect(row(page, "twin")).to_be_hidden()
+
+    press(page, "Edit")
+    text = page.get_by_role("dialog").locator("[name=text]").input_value()
+    expect(submit(page, "Save", text=text.replace("two", "three"))).to_be_hidden()
+    assert stored() == [{"id": 2, "text": "one\r\nthree"}]
+    site.rest("partitions/release", partitionNames=["_default"], **name)
+    press(page, "Insert row")
+    expect(submit(page, "Insert", id="3", vector="[0, 1]")).to_contain_text("Load all partitions")
+
+
+def test_the_map_stops_reading_long_values_and_ignores_objects(page, tmp_path):
+    with standalone(tmp_path) as server:
+        server.rest("collections/create", collectionName="long", dimension=2)
+        # The map inspects every 10th row.
+        server.rest("entities/insert", collectionName="long", data=[
+            {"id": key, "vector": [1, key], "note": "x" * 20_000 if key % 10 else {"toString": 1} if key == 0 else str(key % 20)}
+            for key in range(400)])
+        visit(page, server, "collection?name=long&tab=map")
+        expect(page.get_by_role("alert")).to_contain_text("too long to color")
+        page.get_by_label("Color by").select_option("(none)")
+        expect_map(page, "400 points, 0 of them hits")
+        page.goto("about:blank")
+
+
+@pytest.mark.parametrize(("kind", "metric", "vector", "mode", "query"), [
+    ("BinaryVector", "HAMMING", [5], "vector", '"BQ=="'), ("Float16Vector", "L2", [1] * 8, "vector", '"ADwAPAA8ADwAPAA8ADwAPA=="'),
+    ("FloatVector", "L2", [1] * 8, "row", "010")])
+def test_the_code_of_a_search_decodes_its_query(page, site, run_code, kind, metric, vector, mode, query):
+    site.rest("collections/create", collectionName=kind, dimension=8, vectorFieldType=kind, metricType=metric)
+    site.rest("entities/insert", collectionName=kind, data=[{"id": 10, "vector": vector, "size": 1}])
+    visit(page, site, f"search?name={kind}")
+    page.get_by_label("Search by").select_option(mode)
+    search(page, query)
+    expect(page.locator(".hits li")).to_have_count(1)
+    run_code(site)
+    page.goto("about:blank")
+    site.rest("collections/drop", collectionName=kind)
 
 
 def test_a_skipped_edit_is_an_error(page, site):

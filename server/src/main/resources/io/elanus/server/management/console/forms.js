@@ -101,16 +101,36 @@ function changedDynamicKeys(fields, before, text) {
   return Object.entries(after).filter(([name, value]) => !Object.hasOwn(before, name) || JSON.stringify(value) !== JSON.stringify(before[name]));
 }
 
+/** Returns the partitions that a request can name, or undefined if the server chooses them. */
+const partitionsOf = (db, {collectionName, partitionsNum, fields}) =>
+  (partitionsNum === 1 || fields.some(field => field.partitionKey) ? undefined : api.rest('partitions/list', {dbName: db, collectionName}));
+
+/** Returns the number of rows with a primary key. The partitions are named, because a query would skip those that are not loaded. */
+async function countKey(db, collection, key, partitionNames) {
+  const request = {
+    dbName: db, collectionName: collection.collectionName, ...api.keyFilter(collection, [key]), outputFields: ['count(*)'],
+    partitionNames: partitionNames ?? await partitionsOf(db, collection), consistencyLevel: 'Strong',
+  };
+  try {
+    return (await api.rest('entities/query', request))[0]['count(*)'];
+  } catch (error) {
+    throw error.message.includes('partition not loaded') ? new Error('Load all partitions first, because any of them may have this key.') : error;
+  }
+}
+
+/** A partial update would insert a missing row, and would merge the rows that share a key. */
+async function requireOneRow(db, collection, key) {
+  const count = await countKey(db, collection, key);
+  if (count === 0) throw new Error('The row no longer exists.');
+  if (count > 1) throw new Error(`${count} rows have this primary key, so an edit cannot choose one. Delete them, and insert the row again.`);
+}
+
 /** Returns the partition of a row by bisection, because an update must name it and no response has it. */
 async function findPartition(db, collection, key) {
-  if (collection.partitionsNum === 1 || collection.fields.some(field => field.partitionKey)) return undefined;
-  const request = {dbName: db, collectionName: collection.collectionName};
-  let names = await api.rest('partitions/list', request);
+  let names = await partitionsOf(db, collection) ?? [];
   while (names.length > 1) {
     const half = names.slice(0, names.length >> 1);
-    const found = await api.rest('entities/query',
-      {...request, ...api.keyFilter(collection, [key]), partitionNames: half, outputFields: [api.keyField(collection)], consistencyLevel: 'Strong'});
-    names = found.length > 0 ? half : names.slice(half.length);
+    names = await countKey(db, collection, key, half) > 0 ? half : names.slice(half.length);
   }
   return names[0];
 }
@@ -118,7 +138,7 @@ async function findPartition(db, collection, key) {
 async function insert(db, collection, row) {
   const key = row[api.keyField(collection)], text = key?.rawJSON ?? key;
   // By default, the server would store both rows.
-  if (key !== undefined && (await api.getRows(db, collection, [text], [api.keyField(collection)])).length > 0) {
+  if (key !== undefined && await countKey(db, collection, text) > 0) {
     throw new Error(`A row with the primary key ${text} already exists. Edit it instead.`);
   }
   const {insertCount} = await api.rest('entities/insert', {dbName: db, collectionName: collection.collectionName, data: [row]});
@@ -127,12 +147,10 @@ async function insert(db, collection, row) {
 
 /** Sends only `changes`, so that all other values stay exactly as they are stored, even if another client has changed them. */
 async function update(db, collection, key, changes) {
-  const keyName = api.keyField(collection);
-  // A partial update of a deleted row would insert another.
-  if ((await api.getRows(db, collection, [key], [keyName])).length === 0) throw new Error('The row no longer exists.');
+  await requireOneRow(db, collection, key);
   const {upsertCount} = await api.rest('entities/upsert', {
     dbName: db, collectionName: collection.collectionName, partitionName: await findPartition(db, collection, key), partialUpdate: true,
-    data: [{...changes, [keyName]: key}],
+    data: [{...changes, [api.keyField(collection)]: key}],
   });
   if (upsertCount === 0) throw new Error("The row was not changed, because its version does not satisfy the collection's version rule.");
 }
@@ -155,23 +173,27 @@ export function RowForm({db, collection, rowKey, onClose}) {
   const editable = all.filter(field => !field.isFunctionOutput && !(field.primaryKey && (field.autoId || !isNew)));
   const stored = useLoad(async () => {
     const outputFields = [...editable.map(field => field.name), ...(collection.enableDynamicField ? ['$meta'] : [])];
+    if (!isNew) await requireOneRow(db, collection, rowKey);
     const [row] = isNew ? [{}] : await api.getRows(db, collection, [rowKey], outputFields, parseExactly);
     if (!row) throw new Error('The row no longer exists.');
-    return {row, dynamic: Object.fromEntries(Object.entries(row).filter(([name]) => !all.some(field => field.name === name)))};
+    // A text area would drop carriage returns.
+    const fields = editable.map(field => (isText(field) && row[field.name]?.includes?.('\r') ? {...field, type: 'JSON string'} : field));
+    return {row, fields, dynamic: Object.fromEntries(Object.entries(row).filter(([name]) => !all.some(field => field.name === name)))};
   }, []);
   const [edits, setEdits] = useState(new Map());
   const [dynamicText, setDynamicText] = useState();
   const run = async () => {
-    if (!stored.data) throw new Error('The row has not been read.');
+    if (!stored.data) throw stored.error ?? new Error('The row has not been read yet.');
     const changes = Object.fromEntries([
-      ...editable.filter(({name}) => edits.has(name) && !(isNew && edits.get(name) === '')).map(field => [field.name, valueOf(field, edits.get(field.name))]),
+      ...stored.data.fields.filter(({name}) => edits.has(name) && !(isNew && edits.get(name) === ''))
+        .map(field => [field.name, valueOf(field, edits.get(field.name))]),
       ...(dynamicText === undefined ? [] : changedDynamicKeys(all, stored.data.dynamic, dynamicText)),
     ]);
     if (isNew) await insert(db, collection, changes);
     else if (Object.keys(changes).length > 0) await update(db, collection, rowKey, changes);
   };
-  const inputs = ({row, dynamic}) => html`
-    ${editable.map(field => html`
+  const inputs = ({row, fields, dynamic}) => html`
+    ${fields.map(field => html`
       <${Input} field=${field} value=${edits.get(field.name) ?? textOf(field, Object.hasOwn(row, field.name) ? row[field.name] : null)}
                 isRequired=${isNew && !isOptional(field)} onInput=${text => setEdits(previous => new Map(previous).set(field.name, text))} />`)}
     ${collection.enableDynamicField && html`
@@ -187,7 +209,15 @@ export function RowForm({db, collection, rowKey, onClose}) {
 }
 
 export function DeleteRow({db, collection, rowKey, onClose}) {
-  const run = () => api.rest('entities/delete', {dbName: db, collectionName: collection.collectionName, ...api.keyFilter(collection, [rowKey])});
+  const [confirmedCount, setConfirmedCount] = useState(1);
+  const run = async () => {
+    const count = await countKey(db, collection, rowKey);
+    if (count > confirmedCount) {
+      setConfirmedCount(count);
+      throw new Error(`${count} rows have this primary key. Nothing was deleted; click Delete again to delete all of them.`);
+    }
+    await api.rest('entities/delete', {dbName: db, collectionName: collection.collectionName, ...api.keyFilter(collection, [rowKey])});
+  };
   return html`
     <${Confirmation} verb="Delete" name="row ${rowKey}" isDestructive run=${run} onClose=${onClose}>
       <p>The row is deleted from ${db}.${collection.collectionName} for all clients.</p>

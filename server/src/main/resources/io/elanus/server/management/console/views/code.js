@@ -2,6 +2,7 @@
 
 import * as api from '../api.js';
 import {Card, html, useState} from '../ui.js';
+import {coordinatesOf, decodeBase64} from '../values.js';
 
 const TOKEN_VARIABLE = 'ELANUS_TOKEN';
 
@@ -88,6 +89,14 @@ const LANGUAGES = {
   curl: [curl, ''],
 };
 
+/** Returns a search with its key or Base64 vector as numbers, which is how the SDKs take them. */
+function decoded(request, {fields}) {
+  const field = fields.find(each => each.name === request.annsField), [query] = request.data ?? [];
+  if (request.ids && fields.find(each => each.primaryKey).type === 'Int64') return {...request, ids: request.ids.map(id => id.trim().replace(/^(-?)\+?0*(?=\d)/, '$1'))};
+  if (typeof query !== 'string' || field.isFunctionOutput) return request;
+  return {...request, data: [field.type === 'BinaryVector' ? [...new Uint8Array(decodeBase64(query))] : coordinatesOf(field, query)]};
+}
+
 /** Shows the REST `request` to `route`, which the server has accepted. */
 export function Code({session, collection, route, request}) {
   const [language, setLanguage] = useState('Python');
@@ -95,7 +104,7 @@ export function Code({session, collection, route, request}) {
   const [generate, requirement] = LANGUAGES[language];
   const needsToken = session.user !== '';
   const code = generate({
-    uri: api.clientUri(session), needsToken, route, request,
+    uri: api.clientUri(session), needsToken, route, request: decoded(request, collection),
     typeOf: name => collection.fields.find(field => field.name === name)?.type,
     keyType: collection.fields.find(field => field.primaryKey).type,
   });

@@ -36,7 +36,7 @@ export async function findMatches(dbName, collection, annsFields, query, hits) {
   const pairs = searched.flatMap(({inputFieldNames: [input]}) =>
     (isJoined(fields.find(field => field.name === input)) ? shown : [input]).map(name => [input, name]));
   return new Map(await Promise.all(pairs.map(async ([fieldName, name]) => {
-    const texts = hits.map(hit => String(hit[name] ?? '').slice(0, MAX_ANALYZED_CHARS / hits.length).toWellFormed());
+    const texts = hits.map(hit => (typeof hit[name] === 'string' ? hit[name] : '').slice(0, MAX_ANALYZED_CHARS / hits.length).toWellFormed());
     const {results: [ofQuery, ...ofHits]} =
       await api.rest('common/run_analyzer', {dbName, collectionName, fieldName, text: [query, ...texts], withDetail: true});
     const terms = new Set(ofQuery.tokens.map(each => each.token));
@@ -65,8 +65,8 @@ function Marked({text, ranges = [], isWhole}) {
  * A passage is a fragment, which a Markdown renderer would misread.
  */
 export function withoutMarkup(hit) {
-  if (typeof hit.text !== 'string' || hit.text.length > MAX_PASSAGE_CHARS) return hit;
-  const body = hit.heading && hit.text.startsWith(`${hit.heading}\n`) ? hit.text.slice(hit.heading.length + 1) : hit.text;
+  if (typeof hit.path !== 'string' || typeof hit.text !== 'string' || hit.text.length > MAX_PASSAGE_CHARS) return hit;
+  const body = typeof hit.heading === 'string' && hit.text.startsWith(`${hit.heading}\n`) ? hit.text.slice(hit.heading.length + 1) : hit.text;
   if (!/\.(mdx?|markdown)$/i.test(hit.path)) return body === hit.text ? hit : {...hit, [SOURCE]: hit.text, text: body};
   const plain = prose => prose
     .replace(/^#+ (.*)\n/gm, (line, heading) => heading === hit.heading ? '' : `${heading}\n`)

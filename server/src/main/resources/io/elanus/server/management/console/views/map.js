@@ -6,7 +6,7 @@ import {coordinatesOf} from '../values.js';
 
 // The sample has fewer rows if its vectors are long, so that its response stays below about 10 MB.
 const MAX_ROWS = 1000, MAX_COORDINATES = 800_000;
-const INSPECTED_ROWS = 40, MAX_DYNAMIC_KEYS = 20;
+const INSPECTED_ROWS = 40, COLOR_BATCH_ROWS = 100, MAX_COLOR_CHARS = 1_000_000, MAX_DYNAMIC_KEYS = 20;
 const HOVER_PIXELS = 14, HOVER_DELAY_MS = 60, TOOLTIP_FIELDS = 5, TOOLTIP_CHARS = 200, LEGEND_CHARS = 30;
 
 const CATEGORY_COLORS = ['#3b82f6', '#f59e0b', '#10b981', '#ef4444', '#8b5cf6', '#ec4899', '#06b6d4', '#84cc16', '#a16207'];
@@ -39,9 +39,21 @@ async function findColorFields(db, collection, keys) {
     .concat([...dynamic].slice(0, MAX_DYNAMIC_KEYS));
   const groups = name => new Set(rows.map(row => row[name])).size;
   // Reading a thousand documents only to give each a color of its own would be wasted.
-  const isShort = name => rows.every(row => String(row[name]).length <= TOOLTIP_CHARS);
+  const isShort = name => rows.every(row => typeof row[name] !== 'string' || row[name].length <= TOOLTIP_CHARS);
   const rank = name => (groups(name) > 1 ? groups(name) : INSPECTED_ROWS + 1);
   return names.filter(isShort).sort((a, b) => rank(a) - rank(b));
+}
+
+/** Returns the rows with only the field `name`. They are read in batches, because those that were not inspected may be long. */
+async function readColors(db, collection, keys, name) {
+  const rows = [];
+  for (let from = 0, chars = 0; from < keys.length; from += COLOR_BATCH_ROWS) {
+    if (chars > MAX_COLOR_CHARS) throw new Error(`The values of ${name} are too long to color the map. Choose another field.`);
+    const batch = await api.getRows(db, collection, keys.slice(from, from + COLOR_BATCH_ROWS), [name]);
+    chars += JSON.stringify(batch).length;
+    rows.push(...batch);
+  }
+  return rows;
 }
 
 /** Returns {label, color, has} for the most frequent of `values`, or for ranges of them if they are many numbers. */
@@ -146,7 +158,7 @@ function Projected({db, collection, field, rows, hitKeys, colorBy}) {
   const metric = collection.indexes.find(index => index.fieldName === field.name)?.metricType;
   const vectors = preactHooks.useMemo(() => rows.map(row => coordinatesOf(field, row[field.name])), [JSON.stringify(keys)]);
   const positions = useProjection(vectors, metric === 'COSINE');
-  const colors = useLoad(async () => (colorBy === NO_FIELD ? [] : api.getRows(db, collection, keys, [colorBy])), [keys, colorBy]);
+  const colors = useLoad(async () => (colorBy === NO_FIELD ? [] : readColors(db, collection, keys, colorBy)), [keys, colorBy]);
   const plot = preactHooks.useMemo(() => {
     if (!positions.data || !colors.data) return undefined;
     const values = new Map(colors.data.map(row => [row[key], row[colorBy]]));

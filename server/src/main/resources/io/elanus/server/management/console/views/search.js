@@ -13,7 +13,7 @@ import {VectorMap, plottableFields} from './map.js';
 // Not a valid name of a field.
 const HYBRID = 'all (hybrid)';
 const MIN_CANDIDATES = 50, MIN_WEIGHTED_CANDIDATES = 200;
-const KEYWORD_WEIGHT = 0.03, SINGLE_KEYWORD_WEIGHT = 0.3;
+const WEIGHTS = [1, 0.03, 0.3];
 const HEADINGS = 'the headings above the passage, from elanus import', DEFAULT_MODEL = 'Xenova/all-MiniLM-L6-v2';
 const MAX_SUGGESTIONS = 50;
 const PLACEHOLDERS = {text: 'What are you looking for?', vector: '[0.1, 0.2, …]', row: 'The primary key of a row'};
@@ -29,14 +29,15 @@ function queryMembers(mode, query) {
 }
 
 /** Scores are fused for the passages and the model with which the weights were measured, and ranks otherwise. */
-function fusionOf({fields, functions, indexes}, annsFields, query) {
-  const metrics = annsFields.map(name => indexes.find(index => index.fieldName === name)?.metricType);
-  const isMeasured = fields.some(field => field.description === HEADINGS) && metrics.join() === 'COSINE,BM25'
-    && functions.some(each => each.params?.some(param => param.value === DEFAULT_MODEL));
-  const weights = [1, query.trim().includes(' ') ? KEYWORD_WEIGHT : SINGLE_KEYWORD_WEIGHT];
-  return isMeasured
-    ? {candidates: MIN_WEIGHTED_CANDIDATES, rerank: {strategy: 'weighted', params: {weights}}}
-    : {candidates: MIN_CANDIDATES, rerank: {strategy: 'rrf', params: {k: 1}}};
+function fuse({fields, functions, indexes}, searches, {query, filter, limit}) {
+  const fusesScores = fields.some(field => field.description === HEADINGS)
+    && functions.some(each => each.params?.some(param => param.value === DEFAULT_MODEL))
+    && indexes.some(index => index.metricType === 'COSINE') && searches.map(each => each.annsField).join() === 'text_dense,text_bm25';
+  const limited = (list, candidates) => list.map(each => ({...each, limit: Math.max(limit, candidates)}));
+  if (!fusesScores) return {search: limited(searches, MIN_CANDIDATES), rerank: {strategy: 'rrf', params: {k: 1}}};
+  const phrase = `phrase_match(text, ${JSON.stringify(query)})`;
+  const phraseSearch = {...searches[1], filter: filter.trim() ? `(${filter}) and ${phrase}` : phrase};
+  return {search: limited([...searches, phraseSearch], MIN_WEIGHTED_CANDIDATES), rerank: {strategy: 'weighted', params: {weights: WEIGHTS}}};
 }
 
 /** Returns the same request as `elanus search` (SearchCommand) sends, so that both rank alike. */
@@ -44,12 +45,9 @@ function searchRequest(dbName, collection, annsFields, {mode, query, filter, lim
   const target = {dbName, collectionName: collection.collectionName};
   const output = {limit: Number(limit), outputFields: api.scalarFields(collection), consistencyLevel};
   const searches = annsFields.map(annsField => ({annsField, ...queryMembers(mode, query), filter}));
-  if (searches.length === 1) return {route: 'entities/search', request: {...target, ...searches[0], ...output}};
-  const {candidates, rerank} = fusionOf(collection, annsFields, query);
-  return {
-    route: 'entities/hybrid_search',
-    request: {...target, search: searches.map(each => ({...each, limit: Math.max(limit, candidates)})), rerank, ...output},
-  };
+  return searches.length === 1
+    ? {route: 'entities/search', request: {...target, ...searches[0], ...output}}
+    : {route: 'entities/hybrid_search', request: {...target, ...fuse(collection, searches, {query, filter, limit}), ...output}};
 }
 
 const fieldsForText = collection => collection.fields.filter(field => api.isVector(field) && field.isFunctionOutput).map(field => field.name);
@@ -87,7 +85,7 @@ function Questions({current, asksFirst, onAsk}) {
     <div class="choices">
       ${questions.map(each => html`<button type="button" aria-pressed=${each.text === current} onClick=${() => onAsk(each)}>${each.text}</button>`)}
     </div>
-    <small>These questions come with their embeddings, and are searched by meaning. Text that you type is searched by keywords.</small>`}<//>`;
+    <small>These questions come with their embeddings, and are searched by meaning. A search by text matches keywords.</small>`}<//>`;
 }
 
 function SearchForm({db, collection, row, session}) {
@@ -95,9 +93,10 @@ function SearchForm({db, collection, row, session}) {
   const choices = [...(forText.length > 1 ? [HYBRID] : []), ...fields.map(field => field.name)];
   const modesOf = name => (name === HYBRID ? ['text'] : [forText.includes(name) ? 'text' : 'vector', 'row']);
   const forRow = (fields.find(field => field.isFunctionOutput && field.type === 'FloatVector') ?? fields[0]).name;
-  const first = row !== undefined ? forRow : forText.length === 1 ? forText[0] : choices[0];
+  const first = forText.length === 1 ? forText[0] : choices[0];
+  const blank = {annsField: first, mode: modesOf(first)[0], query: ''};
   const [form, setForm] = useState({
-    annsField: first, mode: row === undefined ? modesOf(first)[0] : 'row', query: row ?? '', filter: '', limit: 10, consistencyLevel: 'Strong',
+    ...(row === undefined ? blank : {annsField: forRow, mode: 'row', query: row}), filter: '', limit: 10, consistencyLevel: 'Strong',
   });
   const [search, setSearch] = useState(row === undefined ? null : {...form, attempt: 0});
   const set = changes => setForm(previous => ({...previous, ...changes}));
@@ -105,12 +104,16 @@ function SearchForm({db, collection, row, session}) {
     event.preventDefault();
     setSearch({...form, attempt: (search?.attempt ?? 0) + 1});
   };
-  const ask = ({text, annsField, vector}) =>
+  const modes = Object.keys(PLACEHOLDERS).filter(mode => choices.some(name => modesOf(name).includes(mode)));
+  const setMode = mode => set({mode, annsField: [form.annsField, first, forRow, ...choices].find(name => modesOf(name).includes(mode))});
+  const ask = ({text, annsField, vector}) => {
+    if (form.mode !== blank.mode) set(blank);
     setSearch({...form, annsField, mode: 'vector', query: JSON.stringify(vector), question: text, attempt: (search?.attempt ?? 0) + 1});
+  };
   return html`
     <form class="card" onSubmit=${submit}>
       <div class="toolbar">
-        <${Select} label="Search by" value=${form.mode} options=${modesOf(form.annsField)} onChange=${mode => set({mode})} />
+        <${Select} label="Search by" value=${form.mode} options=${modes} onChange=${setMode} />
         <${Field} label="Query" wide>
           <input required value=${form.query} placeholder=${PLACEHOLDERS[form.mode]} onInput=${event => set({query: event.target.value})} />
         <//>
