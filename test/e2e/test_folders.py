@@ -49,6 +49,16 @@ def test_passages_carry_the_headings_above_them(server, tmp_path):
     assert server.run("search", "sections", "kite").stdout.count("Birds > Kites") == 1
 
 
+def test_an_excerpt_joins_sentences_and_keeps_code(server, tmp_path):
+    long = "very " * 25
+    write(tmp_path, {"a.markdown": f"<!-- note -->\n<!-- a --> Okapis <!-- b -->\n\nare {long}\nshy.",
+                     "b.markdown": f"```sh\necho zebra {long}\nrm build\n```"})
+    sync(server, tmp_path, "excerpts")
+    prose, code = (server.run("search", "excerpts", word).stdout for word in ("okapis", "zebra"))
+    assert "Okapis" in prose and "very shy." in prose and "note" not in prose
+    assert "\n    rm build" in code and "```" not in code
+
+
 def test_the_files_are_those_that_git_does_not_ignore(server, tmp_path):
     subprocess.run(["git", "init", "-q", tmp_path], check=True)
     subprocess.run(["git", "config", "core.excludesFile", tmp_path / "mine"], cwd=tmp_path, check=True)

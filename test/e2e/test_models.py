@@ -106,6 +106,7 @@ def test_only_documents_with_the_default_model_are_ranked_by_scores(tmp_path):
             expected = {key: dense[key] + (0.33 if query in texts[key] else 0.03) * keywords.get(key, 0) for key in dense}
             assert scores("default", query) == pytest.approx(expected, rel=1e-4, abs=1e-4)
         assert scores("default", "patent litigation", "--filter", "line < 0 or line > 1000") == {}
+        assert scores("default", "patent", "--filter", "line > 0 and random_sample(0.99)")
         assert len(scores("default", "to be")) == len(texts)
         assert 0.5 <= max(scores("other", "patent").values()) <= 1
 

@@ -48,9 +48,9 @@ final class ResultRows {
   private static final Pattern BROKEN_SENTENCE =
       Pattern.compile("(?m)^(.{117,})\n *(?=[\\p{Ll}`])");
 
-  /// A link, whose label is group 1, a comment or a code fence.
+  /// A link, whose label is group 1, or a line that is a comment.
   private static final Pattern MARKDOWN_MARKUP =
-      Pattern.compile("(?m)!?\\[([^\\[\\]]*)]\\([^()\\s]*\\)|^<!--.*-->$|^```\\w*$");
+      Pattern.compile("(?m)!?\\[([^\\[\\]]*)]\\([^()\\s]*\\)|^<!--[^>\\n]*-->$");
 
   private final Invocation invocation;
   private final RemoteCollection collection;
@@ -148,8 +148,13 @@ final class ResultRows {
   }
 
   private static String withoutMarkup(String markdown) {
-    String plain = MARKDOWN_MARKUP.matcher(markdown).replaceAll("$1");
-    return BROKEN_SENTENCE.matcher(plain).replaceAll("$1 ");
+    String[] parts = markdown.split("(?m)^ *```[\\w-]*$");
+    // Every other part is code.
+    for (int i = 0; i < parts.length; i += 2) {
+      String plain = MARKDOWN_MARKUP.matcher(parts[i]).replaceAll("$1");
+      parts[i] = BROKEN_SENTENCE.matcher(plain).replaceAll("$1 ");
+    }
+    return String.join("", parts);
   }
 
   /// Formats the location of a passage as editors read it, and the lines that fit `query` best.

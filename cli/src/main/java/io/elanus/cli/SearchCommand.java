@@ -7,6 +7,7 @@ import io.elanus.common.ingest.ExactJson;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
@@ -110,7 +111,16 @@ final class SearchCommand implements Command {
   /// which ranks do not, but their scale depends on the model and the texts. The console's
   /// `search.js` makes the same choice.
   private static boolean fusesScores(JsonNode described, List<ObjectNode> searches) {
-    return described.findValuesAsString("description").contains(DerivedFields.HEADINGS)
+    // A sample must be the last term of a filter, so it cannot be combined with a phrase.
+    boolean samples =
+        searches
+            .getFirst()
+            .path("filter")
+            .asString()
+            .toLowerCase(Locale.ROOT)
+            .contains("random_sample");
+    return !samples
+        && described.findValuesAsString("description").contains(DerivedFields.HEADINGS)
         && described
             .path("functions")
             .findValuesAsString("value")

@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
@@ -39,8 +40,8 @@ final class Sections implements Splitter {
   private static final int MAX_SECTIONS = 50_000;
 
   private static final Pattern HEADING = Pattern.compile("(#{1,6}) +(.*?)(?: #+)?");
-  private static final Pattern YAML_KEY = Pattern.compile("[\\w-]+:");
-  private static final Pattern TITLE = Pattern.compile("title: +([\"']?)(.+)\\1");
+  private static final Pattern YAML = Pattern.compile("[\\s#-]|[^:]+:(?: |$)");
+  private static final Pattern TITLE = Pattern.compile("title: +(?![>|])([\"']?)(.+)\\1");
   private static final Pattern RULE = Pattern.compile("([-=~^*#+\"'`_])\\1{2,}+");
   private static final Pattern FENCE =
       Pattern.compile("\\s*+(?:[-*+] +|\\d+[.)] +)?(`{3,}+(?!.*`)|~{3,}+)");
@@ -85,6 +86,11 @@ final class Sections implements Splitter {
   private String previous = "";
   private String fence = "";
   private String lead = "";
+
+  /// The indentation of the list item that starts with the fence, and whose end closes it, or 0.
+  private int itemIndent;
+
+  private boolean isFrontMatter;
   private boolean hasOverline;
   private boolean startsBlock = true;
   private int markedLevel;
@@ -117,6 +123,8 @@ final class Sections implements Splitter {
       startsBlock |= fence.isEmpty();
       lead = fence.isEmpty() ? "" : lead;
       hasOverline = false;
+    } else if (isFrontMatter) {
+      addFrontMatter(line);
     } else if (!fence.isEmpty()) {
       addFenced(line);
     } else if (syntax == Syntax.MARKDOWN) {
@@ -146,13 +154,13 @@ final class Sections implements Splitter {
   private void addMarkdown(String line) {
     Matcher opening = FENCE.matcher(line);
     Matcher title = HEADING.matcher(line);
-    if (lineNumber == 2 && previous.equals("---") && YAML_KEY.matcher(line).lookingAt()) {
-      fence = previous; // Front matter.
-      addFenced(line);
+    if (lineNumber == 1 && line.equals("---")) {
+      isFrontMatter = true;
     } else if (opening.lookingAt()) {
       startsBlock = true;
       append(line);
       fence = opening.group(1);
+      itemIndent = line.substring(0, opening.start(1)).isBlank() ? 0 : opening.start(1);
       lead = line;
     } else if (line.length() <= MAX_HEADING_CHARS && title.matches()) {
       startsBlock = true;
@@ -169,25 +177,42 @@ final class Sections implements Splitter {
     }
   }
 
-  private void addFenced(String line) {
-    boolean isFrontMatter = fence.equals("---");
-    boolean closes = line.strip().startsWith(fence) && RULE.matcher(line.strip()).matches();
+  /// Front matter also ends at a line that is not YAML, in case its first line was only a rule.
+  private void addFrontMatter(String line) {
     Matcher title = TITLE.matcher(line);
-    if (isFrontMatter
-        && heading.isEmpty()
-        && line.length() <= MAX_HEADING_CHARS
-        && title.matches()) {
+    boolean closes = line.equals("---") || line.equals("...");
+    if (closes || !YAML.matcher(line).lookingAt()) {
+      isFrontMatter = false;
+      startsBlock = true;
+      if (!closes) {
+        addMarkdown(line);
+      }
+    } else if (heading.isEmpty() && line.length() <= MAX_HEADING_CHARS && title.matches()) {
       heading = title.group(2);
       headings.put(0, heading);
       headingLine = lineNumber;
-    } else if (!(isFrontMatter && closes)) {
+    } else {
       append(line);
     }
-    if (closes) {
-      fence = "";
-      lead = "";
-      startsBlock = true;
+  }
+
+  private void addFenced(String line) {
+    boolean closes = line.strip().startsWith(fence) && RULE.matcher(line.strip()).matches();
+    if (!closes && line.length() - line.stripLeading().length() < itemIndent) {
+      endFence();
+      addMarkdown(line);
+      return;
     }
+    append(line);
+    if (closes) {
+      endFence();
+    }
+  }
+
+  private void endFence() {
+    fence = "";
+    lead = "";
+    startsBlock = true;
   }
 
   private void addRule(String line) {
@@ -244,7 +269,8 @@ final class Sections implements Splitter {
 
   /// The title of front matter has level 0, and is often also the first heading.
   private String pathFrom(int level) {
-    return headings.tailMap(level).values().stream().distinct().collect(Collectors.joining(" > "));
+    boolean repeatsTitle = Objects.equals(headings.get(0), headings.get(1));
+    return String.join(" > ", headings.tailMap(level == 0 && repeatsTitle ? 1 : level).values());
   }
 
   private void append(String line) {

@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class SectionsTest {
   private static final String PARAGRAPH = "Kites hover. ".repeat(40).strip();
@@ -57,11 +58,18 @@ final class SectionsTest {
         .containsExactly(outer, inner + "\nA");
   }
 
-  @Test
-  void headingsFollowARuleInTheFirstLineAndCodeInAList() {
-    assertThat(split(Syntax.MARKDOWN, "---\n# Birds\n- ```sh\n  fly\n  ```\n## Owls\nHoot."))
-        .extracting(Passage::heading)
-        .containsExactly("Birds", "Birds > Owls");
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "---\nDraft.\n# Birds",
+        "---\n# A comment\n\nog.image: a.png\ntitle: Birds\n...",
+        "---\ntitle: >-\n  Folded\n---\n# Birds",
+        "# Birds\n- ```sh\n  # Comment\n  ```",
+        "# Birds\n1. ```sh\n   fly\n2. Land."
+      })
+  void headingsFollowFrontMatterAndCodeInAList(String start) {
+    assertThat(split(Syntax.MARKDOWN, start + "\n## Owls\n### Birds\nHoot.").getLast().heading())
+        .isEqualTo("Birds > Owls > Birds");
   }
 
   @Test

@@ -30,7 +30,7 @@ function queryMembers(mode, query) {
 
 /** Scores are fused for the passages and the model with which the weights were measured, and ranks otherwise. */
 function fuse({fields, functions, indexes}, searches, {query, filter, limit}) {
-  const fusesScores = fields.some(field => field.description === HEADINGS)
+  const fusesScores = !/random_sample/i.test(filter) && fields.some(field => field.description === HEADINGS)
     && functions.some(each => each.params?.some(param => param.value === DEFAULT_MODEL))
     && indexes.some(index => index.metricType === 'COSINE') && searches.map(each => each.annsField).join() === 'text_dense,text_bm25';
   const limited = (list, candidates) => list.map(each => ({...each, limit: Math.max(limit, candidates)}));
