@@ -101,9 +101,10 @@ public final class AotCache {
     }
     List<String> options = new ArrayList<>(sharedOptions());
     // The SIMD kernels must not wait as long as other methods: they are hundreds of times slower
-    // until C2 has compiled them.
+    // until C2 has compiled them. With a factor of 0.01, C2 can do so before the methods of the
+    // Vector API have profiles, and the code then allocates its vectors for good.
     for (String kernel : KERNELS) {
-      options.add(KERNEL_SCALING + kernel + "::*,0.002");
+      options.add(KERNEL_SCALING + kernel + "::*,0.05");
     }
     options.addAll(List.of("-XX:AOTCache=" + cache, "-Xlog:aot*=off,cds*=off"));
     return options;

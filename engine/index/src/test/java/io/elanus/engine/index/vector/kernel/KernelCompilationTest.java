@@ -126,7 +126,7 @@ class KernelCompilationTest {
                 "-Djdk.incubator.vector.VECTOR_ACCESS_OOB_CHECK=0",
                 "-XX:+UseCompactObjectHeaders",
                 "-XX:+UseSerialGC",
-                "-XX:CompileCommand=CompileThresholdScaling,io.elanus.engine.index.vector.kernel.Simd*::*,0.002",
+                "-XX:CompileCommand=CompileThresholdScaling,io.elanus.engine.index.vector.kernel.Simd*::*,0.05",
                 "-cp",
                 System.getProperty("java.class.path"),
                 KernelWorkload.class.getName())
