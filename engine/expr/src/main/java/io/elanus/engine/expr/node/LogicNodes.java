@@ -5,6 +5,7 @@ import io.elanus.engine.expr.plan.AccessPath;
 import io.elanus.engine.expr.plan.IndexPlan;
 import io.elanus.engine.expr.plan.IndexPlanner;
 import io.elanus.engine.expr.source.ChunkCursor;
+import io.elanus.engine.expr.tree.Condition;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -187,9 +188,10 @@ public final class LogicNodes {
     /// Returns this junction, which must be a whole filter, without the conjuncts that `plan`
     /// proves.
     public FilterNode withoutProven(IndexPlan plan) {
+      Set<Condition> proven = plan.provenConditions();
       List<FilterNode> rest = new ArrayList<>(operands);
       rest.removeIf(operand ->
-          isAnd && operand instanceof ConditionNode leaf && plan.proves(leaf.condition()));
+          isAnd && operand instanceof ConditionNode leaf && proven.contains(leaf.condition()));
       return rest.isEmpty() ? new Constant(true) : new Junction(isAnd, rest);
     }
 

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Set;
 
 /// A way to find the rows of a predicate in scalar indexes. No postings are read until [#addTo] is
 /// called.
@@ -48,9 +49,11 @@ public abstract sealed class AccessPath {
     return this;
   }
 
-  /// Returns whether `condition` has the value that it was planned for in all rows of this path.
-  boolean proves(Condition condition) {
-    return isExact && conditions.contains(condition);
+  /// Adds the conditions that have the value that they were planned for in all rows of this path.
+  void collectProven(Set<Condition> proven) {
+    if (isExact) {
+      proven.addAll(conditions);
+    }
   }
 
   /// Appends a description for explain output.
@@ -100,14 +103,21 @@ public abstract sealed class AccessPath {
       return index.isSingleValued() && ordinalRanges.length == 2;
     }
 
-    /// Returns the overlap of two ranges of the same index. Requires [#canIntersect].
-    KeyRanges intersect(KeyRanges other) {
-      int from = Math.max(ordinalRanges[0], other.ordinalRanges[0]);
-      int to = Math.max(from, Math.min(ordinalRanges[1], other.ordinalRanges[1]));
-      KeyRanges both = new KeyRanges(field, index, new int[] {from, to}, isExact && other.isExact);
-      both.conditions.addAll(other.conditions);
-      both.conditions.addAll(conditions);
-      return both;
+    /// Returns the overlap of ranges of the same index. Requires [#canIntersect] of each.
+    static KeyRanges intersect(List<KeyRanges> ranges) {
+      int from = 0;
+      int to = Integer.MAX_VALUE;
+      boolean exact = true;
+      for (KeyRanges range : ranges) {
+        from = Math.max(from, range.ordinalRanges[0]);
+        to = Math.min(to, range.ordinalRanges[1]);
+        exact &= range.isExact;
+      }
+      KeyRanges last = ranges.getLast();
+      KeyRanges overlap =
+          new KeyRanges(last.field, last.index, new int[] {from, Math.max(from, to)}, exact);
+      ranges.forEach(range -> overlap.conditions.addAll(range.conditions));
+      return overlap;
     }
   }
 
@@ -210,25 +220,30 @@ public abstract sealed class AccessPath {
     /// Combines ranges of the same index, so that `a > 1 and a < 5` reads a single range.
     private static List<AccessPath> intersectRanges(List<AccessPath> children) {
       List<AccessPath> joined = new ArrayList<>();
-      IdentityHashMap<ValueIndex, Integer> slots = new IdentityHashMap<>();
+      IdentityHashMap<ValueIndex, List<KeyRanges>> rangesByIndex = new IdentityHashMap<>();
       for (AccessPath child : children) {
-        Integer slot =
-            child instanceof KeyRanges ranges && ranges.canIntersect()
-                ? slots.putIfAbsent(ranges.index.values(), joined.size())
-                : null;
-        if (slot == null) {
-          joined.add(child);
+        if (child instanceof KeyRanges ranges && ranges.canIntersect()) {
+          rangesByIndex.computeIfAbsent(ranges.index.values(), _ -> new ArrayList<>()).add(ranges);
+        }
+      }
+      for (AccessPath child : children) {
+        if (child instanceof KeyRanges ranges && ranges.canIntersect()) {
+          // The overlap takes the place of the first range of its index.
+          List<KeyRanges> all = rangesByIndex.remove(ranges.index.values());
+          if (all != null) {
+            joined.add(all.size() == 1 ? child : KeyRanges.intersect(all));
+          }
         } else {
-          joined.set(slot, ((KeyRanges) child).intersect((KeyRanges) joined.get(slot)));
+          joined.add(child);
         }
       }
       return joined;
     }
 
     @Override
-    boolean proves(Condition condition) {
-      return super.proves(condition)
-          || children.stream().anyMatch(child -> child.proves(condition));
+    void collectProven(Set<Condition> proven) {
+      super.collectProven(proven);
+      children.forEach(child -> child.collectProven(proven));
     }
 
     @Override

@@ -1,6 +1,8 @@
 package io.elanus.engine.expr.plan;
 
 import io.elanus.engine.expr.tree.Condition;
+import java.util.HashSet;
+import java.util.Set;
 
 /// The index lookups that serve a filter on one column source.
 ///
@@ -20,9 +22,12 @@ public final class IndexPlan {
     return access.isExact;
   }
 
-  /// Returns whether all of [#rows] satisfy `conjunct`, a condition that the whole filter implies.
-  public boolean proves(Condition conjunct) {
-    return access.proves(conjunct);
+  /// Returns the conditions that have the same value in all of [#rows]. For a conjunct of the whole
+  /// filter, that value is true.
+  public Set<Condition> provenConditions() {
+    Set<Condition> proven = new HashSet<>();
+    access.collectProven(proven);
+    return proven;
   }
 
   /// Runs the lookups and returns a new bit set with one bit per row.

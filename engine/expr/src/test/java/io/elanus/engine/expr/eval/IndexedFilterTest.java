@@ -13,6 +13,9 @@ import io.elanus.engine.expr.TestTable;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.plan.IndexPlan;
 import io.elanus.engine.expr.source.ColumnSource;
+import io.elanus.engine.expr.tree.Expr;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -20,6 +23,9 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests when indexes are chosen and that they select the same rows as a scan.
 final class IndexedFilterTest {
@@ -77,6 +83,31 @@ final class IndexedFilterTest {
     assertThat(planOf(table, "n == 5 and n % 5 == 0")).isEqualTo("(n:20), then tested");
     assertThat(planOf(table, "n == 5 or n % 5 == 0")).isEqualTo("null");
     assertThat(planOf(table, "not (s like \"s1%\")")).isEqualTo("not s:440");
+  }
+
+  /// Work that is quadratic in the number of conjuncts would not end within the test's timeout.
+  @ParameterizedTest
+  @ValueSource(strings = {"n >= 3", "array_contains(a, 3)"})
+  @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void leavesOnlyTheUnindexedOperandOfALongConjunction(String conjunct) {
+    Rng rng = new Rng(13);
+    TestTable table =
+        new TestTable()
+            .key("id", DataType.INT64)
+            .field("n", DataType.INT32)
+            .array("a", DataType.INT32);
+    for (int i = 0; i < 64; i++) {
+      table.row(i, i, array(rng));
+    }
+    List<Expr> operands = new ArrayList<>(Collections.nCopies(400_000, table.parse(conjunct)));
+    operands.add(table.parse("id % 2 == 0"));
+    CompiledFilter filter = FilterCompiler.compile(new Expr.And(operands));
+
+    IndexPlan plan = Objects.requireNonNull(filter.planIgnoringCost(indexed(table)));
+
+    assertThat(filter.residual(plan).readFields())
+        .extracting(FieldSchema::name)
+        .containsExactly("id");
   }
 
   private static byte[] array(Rng rng) {
