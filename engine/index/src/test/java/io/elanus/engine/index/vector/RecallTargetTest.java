@@ -19,8 +19,10 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.channels.Channels;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Tag;
@@ -143,6 +145,31 @@ class RecallTargetTest {
         .isGreaterThan(rows * 15 / 16);
     assertThat(measure(index, "0.5", Map.of("nprobe", "128")).recall).isEqualTo(1);
     assertThat(measure(index, "0.5", Map.of("reorder_k", "1000")).recall).isGreaterThan(0.99);
+  }
+
+  /// Applications that page through the hits of IVF_FLAT rely on it not to lose any in the lists
+  /// that it probes. A usual margin loses one in some thousands.
+  @Test
+  void pagesOfASmallShardEqualOneLongSearchIfMostListsAreRequested() {
+    int pageSize = 100;
+    int limit = 10 * pageSize;
+    VectorIndex index = build(IndexType.IVF_FLAT, DataType.FLOAT_VECTOR, 12_000, 64);
+    Column queries =
+        TypedVectors.clustered(DataType.FLOAT_VECTOR, /* seed= */ 2, QUERIES, 64, QUERIES);
+    SearchParams params = params(index, "0.97", Map.of("nprobe", "100"));
+    TopK out = new TopK();
+
+    for (int query = 0; query < QUERIES; query++) {
+      List<Integer> paged = new ArrayList<>();
+      for (int offset = 0; offset < limit; offset += pageSize) {
+        SearchParams page = params.withPageSize(offset == 0 ? 0 : pageSize);
+        index.search(queries, query, offset + pageSize, page, null, out);
+        paged.addAll(TestVectors.rowsOf(out).subList(offset, offset + pageSize));
+      }
+      index.search(queries, query, limit, params, null, out);
+
+      assertThat(paged).as("query %d", query).isEqualTo(TestVectors.rowsOf(out));
+    }
   }
 
   @Test

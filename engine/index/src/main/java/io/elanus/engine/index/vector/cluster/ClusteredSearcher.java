@@ -48,6 +48,11 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// The narrowest margin for a small shard. It loses fewer than one hit in a thousand.
   private static final float SMALL_MARGIN = 3;
 
+  /// The margin if all lists are scanned and `nprobe` requests at least half of them. Such a client
+  /// expects almost exact hits and pages that fit together, and only a bound could lose a hit. One
+  /// of this width fails for one row in fifty million.
+  private static final float THOROUGH_MARGIN = 5.5f;
+
   /// Offset pages up to this one probe the same lists, and so do those up to its square.
   private static final int STABLE_PAGES = 20;
 
@@ -356,19 +361,13 @@ public final class ClusteredSearcher implements AutoCloseable {
       requested += part.index().requestedLists(params);
     }
     float effort = requested == firstLists[scanners.length] ? MAX_EFFORT : effort(k, params);
-    // Hits near the last one are lost most often, and they are a larger share of a short result.
-    float wanted = MARGIN + (float) Math.log(effort) / 4 + 0.7f / k;
-    float widest = RaBitQQuery.SAFE_MARGIN;
-    // A hit that one page loses and the next one finds would shift a row across their boundary.
-    float margin =
-        acceptsFew || params.pageSize() > 0
-            ? widest
-            : Math.clamp(wanted, isSmall ? SMALL_MARGIN : 1, widest);
+    boolean scansAll =
+        acceptsFew || firstIds[scanners.length] <= MAX_SCANNED_ROWS || effort == MAX_EFFORT;
+    boolean requestsMost = 2L * requested >= firstLists[scanners.length];
+    float margin = scansAll && requestsMost ? THOROUGH_MARGIN : margin(k, params, effort);
     int tracked = trackedHits(k, params.pageSize());
     scratch.cutoff.reset(tracked, scratch.candidates.floor());
     scratch.cutoff.setEffort(effort * tailEffort(tracked));
-    boolean scansAll =
-        acceptsFew || firstIds[scanners.length] <= MAX_SCANNED_ROWS || effort == MAX_EFFORT;
     if (scansAll) {
       scratch.cutoff.disable();
     }
@@ -380,6 +379,17 @@ public final class ClusteredSearcher implements AutoCloseable {
     if (!scansAll && (probeUnguidedParts(effort, margin) || !hasUnprobedLists())) {
       WorkScope.countUnguidedQuery();
     }
+  }
+
+  /// Returns the distance between an estimate and its bound that suits `effort`.
+  private float margin(int k, SearchParams params, float effort) {
+    // A hit that one page loses and the next one finds would shift a row across their boundary.
+    if (acceptsFew || params.pageSize() > 0) {
+      return RaBitQQuery.SAFE_MARGIN;
+    }
+    // Hits near the last one are lost most often, and they are a larger share of a short result.
+    float wanted = MARGIN + (float) Math.log(effort) / 4 + 0.7f / k;
+    return Math.clamp(wanted, isSmall ? SMALL_MARGIN : 1, RaBitQQuery.SAFE_MARGIN);
   }
 
   private boolean hasUnprobedLists() {

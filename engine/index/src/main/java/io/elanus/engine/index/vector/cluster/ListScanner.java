@@ -310,7 +310,7 @@ final class ListScanner {
   void scan(int listId, float dot, float margin, Candidates candidates, ProbeCutoff cutoff) {
     int list = listId - firstList;
     // The rows of a tight list have similar codes, so a narrow margin would fail for all at once.
-    float used = centroids.isTight(list) ? RaBitQQuery.SAFE_MARGIN : margin;
+    float used = centroids.isTight(list) ? Math.max(margin, RaBitQQuery.SAFE_MARGIN) : margin;
     query.setAnchor(dot, centroids.squaredNorm(list), centroids.dotCenter(list), used);
     int groupBytes = index.space().groupBytes();
     int first = centroids.firstGroup(list);
