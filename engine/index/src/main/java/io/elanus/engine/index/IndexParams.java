@@ -27,8 +27,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The parameters are listed in docs/reference/indexes.md.
 public final class IndexParams {
-  private static final float DEFAULT_MISS_RATE = 0.03f;
-
   /// The highest factor by which a proxy corrects the effort. If a search needs that much, the
   /// index says nothing about its hits, so it scans all rows.
   private static final float MAX_CORRECTION = 64;
@@ -136,7 +134,7 @@ public final class IndexParams {
       return Float.POSITIVE_INFINITY;
     }
     // The proxy of an earlier release sends a factor without the default target.
-    float effort = recall > 0 ? DEFAULT_MISS_RATE / Math.max(0, 1 - recall) : 1;
+    float effort = recall > 0 ? SearchParams.DEFAULT_MISS_RATE / Math.max(0, 1 - recall) : 1;
     return factor > 0 ? effort * factor : effort;
   }
 

@@ -35,6 +35,11 @@ public record SearchParams(
   /// The effort of a search without a recall target, which takes its parameters literally.
   public static final float LITERAL = 0;
 
+  /// The share of the hits that a search may miss at an effort of 1.
+  public static final float DEFAULT_MISS_RATE = 0.03f;
+
+  private static final int STABLE_PAGES = 20;
+
   /// A top-k search with the index's defaults.
   public static final SearchParams DEFAULT =
       new SearchParams(/* ef= */ 0, /* nprobe= */ 0, Float.NaN, Float.NaN);
@@ -151,6 +156,17 @@ public record SearchParams(
 
   public boolean hasTarget() {
     return effort != LITERAL;
+  }
+
+  /// Returns the number of hits for which a search for `k` has to work. Offset pages fit together
+  /// only if they have the same candidates, so pages 2 to 20 count as the 20th, pages 21 to 400 as
+  /// the 400th, and so on.
+  public long depthOf(int k) {
+    long depth = pageSize == 0 ? k : pageSize;
+    while (depth < k) {
+      depth *= STABLE_PAGES;
+    }
+    return depth;
   }
 
   public boolean isRange() {

@@ -22,9 +22,11 @@ import java.nio.channels.Channels;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -131,6 +133,45 @@ class RecallTargetTest {
     assertThat(index.literal()).isNull();
     assertOnlyTheTargetFindsTheHits(index);
     assertThat(measure(index, "1", POOR_SEARCH).recall).isEqualTo(1);
+  }
+
+  @Tag("full")
+  @ParameterizedTest
+  @EnumSource(names = {"HNSW", "IVF_FLAT"})
+  void rangesAndPagesMeetTheTargetWithoutCodes(IndexType type) {
+    DataType dataType = DataType.FLOAT_VECTOR;
+    int rows = 20_000;
+    int dim = 31;
+    int depth = 30 * K;
+    int queryCount = 10;
+    Column vectors = TypedVectors.clustered(dataType, /* seed= */ 1, rows, dim, rows);
+    Column queries = TypedVectors.clustered(dataType, /* seed= */ 2, queryCount, dim, queryCount);
+    BuildParams build =
+        IndexParams.parseBuild(type, Map.of("M", "16", "efConstruction", "100", "nlist", "512"));
+    VectorIndex index =
+        VectorIndexBuilder.build(build, MetricType.L2, vectors, BuildContext.singleThreaded(1));
+    SearchParams params = params(index, "0.97", Map.of());
+    TopK exact = new TopK();
+    TopK out = new TopK();
+    long inRange = 0;
+    long inPages = 0;
+
+    for (int query = 0; query < queryCount; query++) {
+      index.exhaustive().search(queries, query, depth + 1, SearchParams.DEFAULT, null, exact);
+      SearchParams outerHalf = params.withRange(exact.scoreAt(depth), exact.scoreAt(depth / 2));
+      index.search(queries, query, depth, outerHalf, null, out);
+      inRange += out.size();
+      Set<Integer> paged = new HashSet<>();
+      for (int offset = 0; offset < depth; offset += K) {
+        index.search(
+            queries, query, offset + K, params.withPageSize(offset == 0 ? 0 : K), null, out);
+        paged.addAll(TestVectors.rowsOf(out).subList(offset, offset + K));
+      }
+      inPages += TestVectors.rowsOf(exact).stream().filter(paged::contains).count();
+    }
+
+    assertThat(inPages / (double) (queryCount * depth)).isGreaterThan(0.98);
+    assertThat(inRange / (queryCount * depth / 2.0)).isGreaterThan(0.97);
   }
 
   @Tag("full")

@@ -174,8 +174,8 @@ public final class ExactScan {
   }
 
   /// Offers row `firstRow + ids[i]` with `similarities[i]` for each `i < n`, unless its score is
-  /// outside the search range.
-  public static void offerGathered(
+  /// outside the search range. Returns the number of rows that have improved the result.
+  public static int offerGathered(
       VectorRows rows,
       int firstRow,
       SearchParams params,
@@ -184,15 +184,18 @@ public final class ExactScan {
       int n,
       TopK out) {
     float floor = minCompetitiveSimilarity(rows, out);
+    int improvements = 0;
     for (int i = 0; i < n; i++) {
       if (similarities[i] >= floor) {
         float score = rows.toScore(similarities[i]);
         if (params.inRange(score, rows.metric())) {
+          improvements += similarities[i] > floor ? 1 : 0;
           out.offer(firstRow + ids[i], score);
           floor = minCompetitiveSimilarity(rows, out);
         }
       }
     }
+    return improvements;
   }
 
   /// Returns the lowest similarity that can still enter the result, given the search range.

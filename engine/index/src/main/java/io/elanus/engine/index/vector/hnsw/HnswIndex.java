@@ -180,9 +180,7 @@ public final class HnswIndex implements DenseIndex {
     double quality =
         Math.min(1.0, (double) graph.m / ADEQUATE_M)
             * Math.min(1.0, (double) graph.efConstruction / ADEQUATE_EF_CONSTRUCTION);
-    // Offset pages fit together only if they have the same candidates.
-    int limit = params.pageSize() > 0 ? params.pageSize() : k;
-    double adequate = Math.max(AUTO_DEFAULT_EF, (double) CANDIDATES_PER_HIT * limit);
+    double adequate = Math.max(AUTO_DEFAULT_EF, (double) CANDIDATES_PER_HIT * params.depthOf(k));
     long needed =
         ExactScan.isCheap(rows)
             ? rows()

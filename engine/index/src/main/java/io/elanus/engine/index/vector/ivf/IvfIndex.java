@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
 /// candidates with the original vectors. A range search always reads the original vectors.
 ///
 /// A search with a recall target uses these lists only if the vectors have no clustered codes. It
-/// then raises `nprobe`, and also reads the original vectors.
+/// then raises `nprobe`, continues while the lists [yield hits][#yieldsHits], and also reads the
+/// original vectors.
 ///
 /// Immutable.
 public final class IvfIndex implements DenseIndex {
@@ -45,8 +46,8 @@ public final class IvfIndex implements DenseIndex {
   /// The minimum average list size. Milvus uses the same value.
   private static final int MIN_ROWS_PER_LIST = 39;
 
-  /// The default recall target needs about this many times the square root of `nlist` lists.
-  private static final int PROBES_PER_ROOT = 5;
+  /// The default recall target needs at least this many times the square root of `nlist` lists.
+  private static final int PROBES_PER_ROOT = 6;
 
   private static final int MAX_LISTS_OUT_OF_RANGE = 2;
 
@@ -186,6 +187,7 @@ public final class IvfIndex implements DenseIndex {
         (long) acceptedCount(accepted) * nprobe / lists.nlist < 2L * minProbedRows(k);
     if (codes != null
         || params.isRange()
+        || params.hasTarget()
         || mayProbeFurther
         || isScanCheaper(accepted, nprobe, k)) {
       DenseIndex.super.searchAll(queries, from, to, k, params, filter, outs);
@@ -281,11 +283,14 @@ public final class IvfIndex implements DenseIndex {
     SearchParams radius = params.withRange(params.radius(), Float.NaN);
     int consecutiveMisses = 0;
     int missingRows = minProbedRows(out.k());
+    int[] hitsBefore = new int[lists.nlist + 1];
     for (int probed = 0; !order.isEmpty(); probed++) {
       if (probed >= nprobe
-          && (params.isRange() ? consecutiveMisses >= MAX_LISTS_OUT_OF_RANGE : missingRows <= 0)) {
+          && (params.isRange() ? consecutiveMisses >= MAX_LISTS_OUT_OF_RANGE : missingRows <= 0)
+          && !yieldsHits(hitsBefore[probed] - hitsBefore[probed / 2], params, out)) {
         break;
       }
+      hitsBefore[probed + 1] = hitsBefore[probed];
       int list = ScoredId.id(order.pop());
       float nearest = Float.NEGATIVE_INFINITY;
       int end = lists.start(list + 1);
@@ -293,8 +298,9 @@ public final class IvfIndex implements DenseIndex {
         int n = collectPositions(scratch, accepted, from, Math.min(end, from + BATCH_SIZE));
         missingRows -= n;
         score(scratch, 0, accepted, from, n);
-        ExactScan.offerGathered(
-            rows, /* firstRow= */ 0, params, scratch.ids, scratch.similarities, n, out);
+        hitsBefore[probed + 1] +=
+            ExactScan.offerGathered(
+                rows, /* firstRow= */ 0, params, scratch.ids, scratch.similarities, n, out);
         for (int i = 0; i < n; i++) {
           nearest = Math.max(nearest, scratch.similarities[i]);
         }
@@ -304,6 +310,14 @@ public final class IvfIndex implements DenseIndex {
             radius.inRange(rows.toScore(nearest), rows.metric()) ? 0 : consecutiveMisses + 1;
       }
     }
+  }
+
+  /// Returns whether the later half of the probed lists had more hits than the target allows to
+  /// miss. The remaining lists are assumed to hold no more than that half. An offset page tolerates
+  /// none, because a row that only a later page finds shifts a hit across their boundary.
+  private static boolean yieldsHits(int recentHits, SearchParams params, TopK out) {
+    float tolerated = params.pageSize() > 0 ? 0 : SearchParams.DEFAULT_MISS_RATE * out.size();
+    return params.hasTarget() && recentHits * params.effort() > tolerated;
   }
 
   /// Ranks the rows of the nearest lists by their codes, then rescores the best ones exactly.
