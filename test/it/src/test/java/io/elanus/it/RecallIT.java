@@ -138,7 +138,7 @@ class RecallIT {
             + "'indexType':'IVF_FLAT','params':{'nlist':24}}]}");
     rest.postOk("collections/load", "{'collectionName':'poor'}");
     background.awaitIdle();
-    // A range search, which is not sampled.
+    // An empty range, which does not count in the sampled recall.
     String explained =
         "{'collectionName':'poor','data':[%s],'explain':true,%s}"
             .formatted(

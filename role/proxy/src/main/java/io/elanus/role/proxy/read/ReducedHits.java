@@ -2,6 +2,7 @@ package io.elanus.role.proxy.read;
 
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkCounts;
 import io.elanus.role.proxy.api.SearchResponse;
 import io.elanus.role.proxy.reduce.RankedRows;
 import io.elanus.wire.meta.IndexMeta;
@@ -27,6 +28,14 @@ public record ReducedHits(
   @Override
   public ReducedHits withRows(RankedRows rows) {
     return new ReducedHits(rows, index, metric, stats, readTs);
+  }
+
+  /// Returns these hits with the work of an earlier round added to theirs.
+  public ReducedHits plusWork(WorkCounts work) {
+    var sum =
+        new SearchResponse.Stats(
+            stats.searchedRows(), stats.longestWait(), stats.work().plus(work), stats.recalls());
+    return new ReducedHits(hits, index, metric, sum, readTs);
   }
 
   /// Returns the best `count` hits of a search with a single query.

@@ -24,8 +24,10 @@ import java.util.concurrent.CompletableFuture;
 final class BucketSearchExecutor {
   private final SearchExecutor executor;
   private final ReadStepRunner steps;
+  private final RecallSampler sampler;
 
-  BucketSearchExecutor(SearchExecutor executor, ReadStepRunner steps) {
+  BucketSearchExecutor(SearchExecutor executor, ReadStepRunner steps, RecallSampler sampler) {
+    this.sampler = sampler;
     this.executor = executor;
     this.steps = steps;
   }
@@ -39,19 +41,17 @@ final class BucketSearchExecutor {
       BucketPlan buckets,
       ReadRequest.Guarantee guarantee) {
     OutputPlan outputs = SearchPlanner.outputs(collection, request.target());
+    SearchPlan search = sampler.withEffort(context, collection, toGroupingSearch(plan, buckets));
     return executor
-        .search(
-            context,
-            collection,
-            toGroupingSearch(plan, buckets),
-            buckets.fieldsToFetch(outputs),
-            guarantee)
-        .thenCompose(merged ->
-            steps.rank(
-                context,
-                collection,
-                List.of(merged.hits()),
-                () -> buildResponse(collection, request, plan, buckets, outputs, merged)));
+        .search(context, collection, search, buckets.fieldsToFetch(outputs), guarantee)
+        .thenCompose(merged -> {
+          sampler.onSearch(context, collection, search, merged);
+          return steps.rank(
+              context,
+              collection,
+              List.of(merged.hits()),
+              () -> buildResponse(collection, request, plan, buckets, outputs, merged));
+        });
   }
 
   private static SearchResponse buildResponse(

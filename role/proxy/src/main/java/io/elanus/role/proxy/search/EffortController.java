@@ -42,14 +42,43 @@ final class EffortController {
     HIGH
   }
 
-  /// Searches that are alike enough to need the same effort. The offset does not matter, because
-  /// pages fit together only if they have the same effort.
+  /// What a search asks for. Each kind is judged alone, so that easy searches cannot hide the
+  /// misses of another kind. The others have at least the effort of `NEAREST`: they may be too rare
+  /// to prove hard, and a later page fits the first one best if it has the same effort.
+  enum Kind {
+    NEAREST,
+    LATER_PAGE,
+    RANGE,
+    GROUPS;
+
+    static Kind of(SearchPlan plan) {
+      if (plan.grouping() != null) {
+        return GROUPS;
+      }
+      if (plan.options().params().containsKey("radius")) {
+        return RANGE;
+      }
+      return plan.window().offset() > 0 ? LATER_PAGE : NEAREST;
+    }
+  }
+
+  /// Searches that are alike enough to need the same effort.
   record Group(
-      CollectionId collection, FieldId field, String user, double target, boolean isFiltered) {
+      CollectionId collection,
+      FieldId field,
+      String user,
+      double target,
+      boolean isFiltered,
+      Kind kind) {
     static Group of(Caller caller, CachedCollection collection, SearchPlan plan) {
       double target = plan.options().recall().value();
       boolean isFiltered = !plan.filter().text().isEmpty();
-      return new Group(collection.id(), plan.field().id(), caller.user(), target, isFiltered);
+      return new Group(
+          collection.id(), plan.field().id(), caller.user(), target, isFiltered, Kind.of(plan));
+    }
+
+    Group nearest() {
+      return new Group(collection, field, user, target, isFiltered, Kind.NEAREST);
     }
 
     /// Returns the miss rate that the target allows. No search of codes guarantees a rate of 0.
@@ -90,11 +119,15 @@ final class EffortController {
   }
 
   synchronized double effortOf(Group group) {
-    GroupState state = states.get(group);
-    if (state == null) {
-      return group.hasEffort() ? initialEffort : 1;
+    if (!group.hasEffort()) {
+      return 1;
     }
-    return state.effort;
+    GroupState state = states.get(group);
+    return Math.max(state == null ? initialEffort : state.effort, minEffortOf(group));
+  }
+
+  private double minEffortOf(Group group) {
+    return group.kind == Kind.NEAREST ? 0 : effortOf(group.nearest());
   }
 
   /// Notes that `group` is active, and returns how much it needs further measurements.
@@ -114,8 +147,13 @@ final class EffortController {
       return false;
     }
     GroupState state = stateOf(group);
+    if (state.effort < measurement.effort) {
+      state.restart(measurement.effort);
+    }
     measurement.outcomes.forEach(state.current::add);
-    measurement.lowerOutcomes.forEach(state.lowered::add);
+    if (measurement.effort > minEffortOf(group)) {
+      measurement.lowerOutcomes.forEach(state.lowered::add);
+    }
     state.adjust();
     if (state.effort == measurement.effort) {
       return false;
@@ -207,7 +245,7 @@ final class EffortController {
       restart(effort);
     }
 
-    private void restart(double newEffort) {
+    void restart(double newEffort) {
       effort = newEffort;
       current = new MissStatistics(group.allowed());
       lowered = new MissStatistics(group.allowed());

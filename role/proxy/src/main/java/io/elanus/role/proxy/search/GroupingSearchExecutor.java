@@ -78,7 +78,8 @@ final class GroupingSearchExecutor {
                       context,
                       collection,
                       members,
-                      () -> merge(plan, grouping, members, grouping.size(), /* offset= */ 0)));
+                      () -> merge(plan, grouping, members, grouping.size(), /* offset= */ 0)))
+              .thenApply(filled -> filled.plusWork(firstRound.best().stats().work()));
         });
   }
 

@@ -205,9 +205,7 @@ public final class HybridSearchTask {
       return executor
           .search(context, collection, tuned, fields, guarantee)
           .thenApply(result -> {
-            if (rerank.offset() == 0) {
-              sampler.onSearch(context, collection, tuned, result);
-            }
+            sampler.onSearch(context, collection, tuned, result);
             return result;
           });
     }

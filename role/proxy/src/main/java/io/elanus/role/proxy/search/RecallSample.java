@@ -2,6 +2,7 @@ package io.elanus.role.proxy.search;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.schema.DataType;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.work.WorkCounts;
 import io.elanus.role.proxy.cache.CachedCollection;
@@ -19,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 /// first step repeats the search. If its effort is raised, the second one repeats it with the next
 /// lower effort. Each further one searches a slice of the rows exactly, at the same timestamp. With
 /// clustered codes, it scans all codes for a few of the queries instead, which costs the same and
-/// reads few vectors from the disk. No step leaves anything behind on the shards.
+/// reads few vectors from the disk. Grouping searches also divide the queries, because a group
+/// spans slices. No step leaves anything behind on the shards.
 ///
 /// Not thread-safe. A step must complete before the next method is called.
 final class RecallSample {
@@ -33,7 +35,8 @@ final class RecallSample {
   private static final int CODE_SPEEDUP = 8;
 
   private final SearchPlan shape;
-  private final boolean scansCodes;
+  private final boolean hasCodes;
+  private final boolean dividesQueries;
   private final ColumnBuilder vectors;
 
   /// The efforts to measure, and a check for each one whose search has run.
@@ -47,14 +50,19 @@ final class RecallSample {
   private int nextSlice;
 
   /// Creates a sample without queries for searches like `search`.
-  RecallSample(SearchPlan search, boolean scansCodes) {
-    this.scansCodes = scansCodes;
+  RecallSample(SearchPlan search, boolean hasCodes) {
+    this.hasCodes = hasCodes;
+    this.dividesQueries = hasCodes || search.grouping() != null || isOfLists(search);
     double effort = search.effort();
     this.efforts = effort > 1 ? List.of(effort, EffortController.lower(effort)) : List.of(effort);
     this.vectors = new ColumnBuilder(search.queries().type(), search.queries().dim(), 1);
     // The request's own vectors may lie in a network buffer, which must not be retained.
     Column none = new ColumnBuilder(search.queries().type(), search.queries().dim(), 0).build();
-    this.shape = search.forReranking().withQueries(none).withFilterAsText();
+    this.shape = search.forSampling().withQueries(none);
+  }
+
+  private static boolean isOfLists(SearchPlan search) {
+    return search.field().type() == DataType.ARRAY_OF_VECTOR;
   }
 
   /// Returns whether the queries of `search` can still be added.
@@ -63,7 +71,8 @@ final class RecallSample {
         && search.field().id().equals(shape.field().id())
         && search.window().depth() == shape.window().depth()
         && search.filter().text().equals(shape.filter().text())
-        && search.options().equals(shape.options());
+        && Objects.equals(search.grouping(), shape.grouping())
+        && search.options().withBoosting(null).equals(shape.options());
   }
 
   void add(Column queries, int query) {
@@ -97,10 +106,10 @@ final class RecallSample {
           .thenApply(this::start);
     }
     int index = nextSlice++;
-    int firstQuery = scansCodes ? index * queryCount / slices : 0;
+    int firstQuery = dividesQueries ? index * queryCount / slices : 0;
     SearchPlan slice =
-        scansCodes
-            ? search.forAllCodes().withQueries(queries(firstQuery, nextSlice * queryCount / slices))
+        dividesQueries
+            ? search.forFullScan().withQueries(queries(firstQuery, nextSlice * queryCount / slices))
             : search.forExactSlice(index, slices);
     return executor
         .search(context, collection, slice, List.of(), snapshot)
@@ -120,11 +129,13 @@ final class RecallSample {
   }
 
   private WorkCounts start(ReducedHits found) {
-    checks.add(new RecallCheck(found, shape.window().depth()));
+    checks.add(new RecallCheck(found, shape));
     readTs = found.readTs();
     long values = found.stats().searchedRows() * shape.queries().dim();
-    if (scansCodes) {
-      int perStep = Math.clamp(CODE_SPEEDUP * STEP_VALUES / (values + 1), 1, CODE_SPEEDUP);
+    if (dividesQueries) {
+      long affordable = (hasCodes ? CODE_SPEEDUP : 1) * STEP_VALUES / (values + 1);
+      // The number of vectors in embedding lists is unknown.
+      int perStep = isOfLists(shape) ? 1 : Math.clamp(affordable, 1, CODE_SPEEDUP);
       slices = Math.ceilDiv(queryCount, perStep);
     } else {
       long total = values * (READ_COST_QUERIES + queryCount);

@@ -12,7 +12,6 @@ import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.memory.SharedCache;
-import io.elanus.base.schema.MetricType;
 import io.elanus.base.schema.SharedStrings;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
@@ -45,6 +44,7 @@ import java.util.Map;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,10 +53,10 @@ import org.slf4j.LoggerFactory;
 /// searches the effort that an [EffortController] derives from the measurements.
 ///
 /// A collection is tracked from its first approximate search on. Its queries are taken as they
-/// arrive whenever its queue has room, so every query is equally likely to be measured. One step of
-/// one [RecallSample] runs at a time, and the collections take turns. The pause after a step is in
-/// proportion to its duration and its disk reads. Only a live search starts a step, so an idle
-/// server does no work. A search with an [Urgency] may start *urgent* steps in between.
+/// arrive whenever their [sender][#senderOf] has room in its queue. One step of one [RecallSample]
+/// runs at a time, and the collections take turns. The pause after a step is in proportion to its
+/// duration and its disk reads. Only a live search starts a step, so an idle server does no work. A
+/// search with an [Urgency] may start *urgent* steps in between.
 ///
 /// Thread-safe.
 public final class RecallSampler {
@@ -148,7 +148,7 @@ public final class RecallSampler {
     volatile CachedCollection collection;
     final ArrayDeque<Queued> queue = new ArrayDeque<>();
     final List<Meter> gauges = new ArrayList<>();
-    final Shares queuedByUser = new Shares();
+    final Shares queuedBySender = new Shares();
     int queuedQueries;
 
     /// By user, the time at which the normal share will have made up for the user's urgent steps.
@@ -204,7 +204,9 @@ public final class RecallSampler {
   /// Notes a successful search, and starts a step if one is due. Does not wait for the step.
   void onSearch(
       CallContext context, CachedCollection collection, SearchPlan plan, ReducedHits result) {
-    if (config.timeShare() == 0 || !isMeasurable(plan, result.metric())) {
+    if (config.timeShare() == 0
+        || plan.options().iterating()
+        || !RecallTarget.appliesTo(plan.field(), result.index(), result.metric())) {
       return;
     }
     Step step;
@@ -238,16 +240,8 @@ public final class RecallSampler {
   private boolean mayHurry(Tracked tracked, String user, Urgency urgency, long now) {
     return urgency != Urgency.NONE
         && now - (urgency == Urgency.HIGH ? nextHighNanos : nextLowNanos) >= 0
-        && tracked.queuedQueries >= MIN_QUEUED_QUERIES
+        && isReady(tracked)
         && tracked.repaidNanos.getOrDefault(user, now) - now < HIGH_FACTOR * URGENT_BURST.toNanos();
-  }
-
-  /// An offset page repeats the search of the first page, whose recall is the one to correct.
-  private static boolean isMeasurable(SearchPlan plan, MetricType metric) {
-    return plan.hasRecall(metric)
-        && plan.window().offset() == 0
-        && !plan.queries().type().isVariableWidth()
-        && !plan.options().params().containsKey("radius");
   }
 
   @GuardedBy("this")
@@ -267,20 +261,31 @@ public final class RecallSampler {
     return tracked;
   }
 
+  /// Each kind of search of a user has its own share of a queue, so that a rare one is measured
+  /// too.
+  private static Object senderOf(Group group) {
+    return List.of(group.user(), group.kind());
+  }
+
   @GuardedBy("this")
   private void enqueue(Tracked tracked, SearchPlan plan, Group group, IndexMeta index) {
-    int own = (int) tracked.queuedByUser.of(group.user());
-    // A user gets half of the room that the others leave, so that floods do not fill the queue.
+    int own = (int) tracked.queuedBySender.of(senderOf(group));
+    // A sender gets half of the room that the others leave, so that floods do not fill the queue.
     int limit = Math.ceilDiv(MAX_QUEUED_QUERIES - (tracked.queuedQueries - own), 2);
     if (tracked.measuredQueries == 0) {
       limit = Math.min(limit, MIN_QUEUED_QUERIES); // A small first sample yields an early result.
     }
-    int count = Math.min(plan.nq(), limit - own);
+    // A batch with a high limit is taken in part, because all of it might never fit.
+    long hitBytes = HIT_BYTES * plan.maxHitsPerQuery();
+    int affordable = Math.clamp(maxQueuedBytes / 2 / hitBytes, 1, MAX_QUEUED_QUERIES);
+    int count = Math.min(Math.min(plan.nq(), affordable), limit - own);
     if (count <= 0) {
       return;
     }
+    // The buffer of the vectors grows by doubling.
     long bytes =
-        count * (8L * plan.queries().dim() + (long) HIT_BYTES * plan.window().depth())
+        IntStream.range(0, count).mapToLong(q -> 2L * plan.queries().dataBytesAt(q)).sum()
+            + count * hitBytes
             + 2L * plan.filter().text().length()
             + (long) PARTITION_BYTES * plan.options().partitions().size()
             + SharedStrings.heapBytes(plan.options().params());
@@ -311,7 +316,7 @@ public final class RecallSampler {
       }
       queued.bytes += bytes;
       tracked.queuedQueries += added;
-      tracked.queuedByUser.add(group.user(), added);
+      tracked.queuedBySender.add(senderOf(group), added);
       charge(group, bytes);
     }
   }
@@ -327,17 +332,18 @@ public final class RecallSampler {
   @GuardedBy("this")
   private @Nullable Step nextStep() {
     nextStepNanos = clock.nanoTime() + MIN_PAUSE.toNanos();
-    boolean isFull = queuedBytes > maxQueuedBytes / 2;
-    Tracked tracked =
-        collections.values().stream()
-            .filter(each -> each.queuedQueries >= (isFull ? 1 : MIN_QUEUED_QUERIES))
-            .findFirst()
-            .orElse(null);
-    if (tracked == null) {
-      return null;
+    for (Tracked tracked : collections.values()) {
+      if (isReady(tracked)) {
+        collections.putLast(tracked.collection.id(), tracked);
+        return start(tracked, /* urgentUser= */ null);
+      }
     }
-    collections.putLast(tracked.collection.id(), tracked);
-    return start(tracked, /* urgentUser= */ null);
+    return null;
+  }
+
+  @GuardedBy("this")
+  private boolean isReady(Tracked tracked) {
+    return tracked.queuedQueries >= (queuedBytes > maxQueuedBytes / 2 ? 1 : MIN_QUEUED_QUERIES);
   }
 
   @GuardedBy("this")
@@ -407,7 +413,7 @@ public final class RecallSampler {
     }
     Queued queued = tracked.queue.removeFirst();
     charge(queued.group, -queued.bytes);
-    tracked.queuedByUser.add(queued.group.user(), -step.sample.queryCount());
+    tracked.queuedBySender.add(senderOf(queued.group), -step.sample.queryCount());
     tracked.queuedQueries -= step.sample.queryCount();
     if (result != null) {
       result.outcomes().forEach(outcome -> record(tracked, outcome.recall()));

@@ -4,6 +4,7 @@ import static io.elanus.base.schema.PropertyKeys.SEARCH_RECALL;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.trace.Span;
@@ -75,23 +76,31 @@ record RecallTarget(double value, boolean isExplicit) {
     return value == null ? fallback : value;
   }
 
-  /// Returns `plan` without its target and effort unless `index` is approximate and dense.
-  /// Otherwise adds them to `span`.
+  /// Returns whether `index` is approximate and dense, and so aims at a target.
+  static boolean appliesTo(FieldSchema field, IndexMeta index, MetricType metric) {
+    return metric != MetricType.MHJACCARD
+        && field.type() != DataType.SPARSE_FLOAT_VECTOR
+        && !EXACT_TYPES.contains(IndexParamKeys.indexType(index.buildParams()));
+  }
+
+  /// Returns `plan` without its target and effort unless they [apply][#appliesTo]. Otherwise adds
+  /// them to `span`.
   ///
   /// @throws DbException PARAMETER_INVALID if the search sets a target that `index` cannot aim at
   static SearchPlan apply(SearchPlan plan, IndexMeta index, MetricType metric, Span span) {
     RecallTarget target = plan.options().recall();
-    String type = IndexParamKeys.indexType(index.buildParams());
-    boolean isExact =
-        plan.field().type() == DataType.SPARSE_FLOAT_VECTOR || EXACT_TYPES.contains(type);
-    if (!isExact && metric != MetricType.MHJACCARD) {
+    if (appliesTo(plan.field(), index, metric)) {
       if (!span.equals(Span.NONE)) {
         span.with("recall.target", Double.toString(target.value))
             .with("recall.effort", Double.toString(plan.effort()));
       }
       return plan;
     }
-    if (!isExact && target.isExplicit && target.value > 0) {
+    String type = IndexParamKeys.indexType(index.buildParams());
+    if (!EXACT_TYPES.contains(type)
+        && metric == MetricType.MHJACCARD
+        && target.isExplicit
+        && target.value > 0) {
       throw DbException.invalid(
           "the %s index of the field %s cannot aim at %s; use refine_k"
               .formatted(type, plan.field().name(), SEARCH_RECALL));

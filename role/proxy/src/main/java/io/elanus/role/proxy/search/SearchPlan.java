@@ -53,7 +53,11 @@ record SearchPlan(
       String metric,
       Map<String, String> params,
       RecallTarget recall,
-      ReadRequest.@Nullable Boosting boosting) {}
+      ReadRequest.@Nullable Boosting boosting) {
+    Options withBoosting(ReadRequest.@Nullable Boosting other) {
+      return new Options(partitions, ignoreGrowing, iterating, metric, params, recall, other);
+    }
+  }
 
   /// Returns a copy with `boosting`, or this plan if it is null.
   SearchPlan withBoosting(ReadRequest.@Nullable Boosting boosting) {
@@ -70,20 +74,7 @@ record SearchPlan(
           "don't support use segment scorer with group_by or search_iterator");
     }
     return new SearchPlan(
-        field,
-        queries,
-        filter,
-        window,
-        new Options(
-            options.partitions,
-            options.ignoreGrowing,
-            /* iterating= */ false,
-            options.metric,
-            options.params,
-            options.recall,
-            boosting),
-        iterator,
-        grouping);
+        field, queries, filter, window, options.withBoosting(boosting), iterator, grouping);
   }
 
   /// Returns a copy that keeps the skipped hits and does not round, because both must follow
@@ -108,9 +99,11 @@ record SearchPlan(
     return new SearchPlan(field, newQueries, filter, window, options, iterator, grouping);
   }
 
-  /// Returns a copy that may outlive the request.
-  SearchPlan withFilterAsText() {
-    return new SearchPlan(field, queries, filter.textOnly(), window, options, iterator, grouping);
+  /// Returns a copy for all hits as the index ranks them, whose filter may outlive the request.
+  SearchPlan forSampling() {
+    Options unboosted = options.withBoosting(null);
+    return new SearchPlan(field, queries, filter.textOnly(), window, unboosted, iterator, grouping)
+        .forReranking();
   }
 
   /// Returns whether the hits are the nearest rows, and an exact search can find the true ones.
@@ -132,11 +125,12 @@ record SearchPlan(
     return forReranking().withParams(params);
   }
 
-  /// Like [#forExactSlice] for all rows, but scans the clustered codes instead of the vectors. That
+  /// Like [#forExactSlice] for all rows, but scans any clustered codes instead of the vectors. That
   /// misses about one hit in 5,000 at worst.
-  SearchPlan forAllCodes() {
+  SearchPlan forFullScan() {
     Map<String, String> params = new TreeMap<>(options.params);
     params.remove("ef");
+    params.remove(ReadRequest.Search.Target.PAGE_SIZE);
     params.remove(ReadRequest.Search.Target.EFFORT);
     params.put(PropertyKeys.SEARCH_RECALL, "1.0");
     params.put(ReadRequest.Search.Target.SLICE, "0/1");
@@ -201,6 +195,11 @@ record SearchPlan(
   /// Returns the maximum total number of hits if each query yields `count` hits or groups.
   long maxHits(int count) {
     return (long) nq() * count * (grouping == null ? 1 : grouping.size());
+  }
+
+  /// Returns the maximum number of hits of one query, including those that the offset skips.
+  long maxHitsPerQuery() {
+    return (long) window.depth() * (grouping == null ? 1 : grouping.size());
   }
 
   /// Returns whether the hits are elements of a struct array rather than rows.

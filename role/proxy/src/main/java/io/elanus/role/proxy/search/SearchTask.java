@@ -62,7 +62,7 @@ public final class SearchTask {
     this.planner = planner;
     this.byPrimaryKey = new SearchByPrimaryKey(deps, shardReader);
     this.executor = new SearchExecutor(shardReader);
-    this.bucketExecutor = new BucketSearchExecutor(executor, steps);
+    this.bucketExecutor = new BucketSearchExecutor(executor, steps, sampler);
     this.modelReranker = new ModelReranker(deps.models().reranker(), steps);
   }
 
@@ -123,7 +123,6 @@ public final class SearchTask {
     return steps
         .plan(
             context, collection, filters, () -> planner.plan(collection, request).rejectingRecall())
-        .thenApply(plan -> sampler.withEffort(context, collection, plan))
         .thenCompose(plan -> readBuckets(context, collection, request, plan, buckets));
   }
 
@@ -256,11 +255,11 @@ public final class SearchTask {
                   () -> rerankAndOrder(plan, scorer, order, scored.getFirst())));
     }
 
-    /// Adds the recall of each query if the search asks for it, and otherwise informs the sampler.
-    /// Recall is that of the vector search, before any reordering and including skipped hits.
+    /// Informs the sampler, and adds the recall of each query if the search asks for it. Recall is
+    /// that of the vector search, before any reordering and including skipped hits.
     private CompletableFuture<ReducedHits> measureRecall(ReducedHits result) {
+      sampler.onSearch(context, collection, plan, result);
       if (!plan.calculatesRecall()) {
-        sampler.onSearch(context, collection, plan, result);
         return CompletableFuture.completedFuture(result);
       }
       if (!plan.hasRecall(result.metric())) {
@@ -285,7 +284,7 @@ public final class SearchTask {
 
     private CompletableFuture<List<Float>> compareWithExact(
         ReducedHits found, ReadRequest.Guarantee snapshot) {
-      RecallCheck check = new RecallCheck(found, plan.window().depth());
+      RecallCheck check = new RecallCheck(found, plan);
       return executor
           .search(context, collection, plan.forExactSlice(0, 1), List.of(), snapshot)
           .thenApply(ReducedHits::hits)

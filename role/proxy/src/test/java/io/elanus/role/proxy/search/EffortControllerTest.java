@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.role.proxy.search.EffortController.Group;
+import io.elanus.role.proxy.search.EffortController.Kind;
 import io.elanus.role.proxy.search.EffortController.Measurement;
 import io.elanus.role.proxy.search.EffortController.Urgency;
 import io.elanus.role.proxy.search.RecallCheck.Outcome;
@@ -28,7 +29,8 @@ class EffortControllerTest {
   private final EffortController controller = new EffortController(1, new ManualClock());
 
   private static Group group(String user, double target) {
-    return new Group(new CollectionId(1), new FieldId(100), user, target, /* isFiltered= */ false);
+    return new Group(
+        new CollectionId(1), new FieldId(100), user, target, /* isFiltered= */ false, Kind.NEAREST);
   }
 
   private List<Outcome> sample(double loss) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -25,6 +26,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /// Samples a fake shard whose index finds the scores 1, 3, 5 and 7 and misses 2, 4 and 4.5, so its
@@ -40,6 +42,9 @@ class RecallSamplerTest {
   private long sliceDiskBytes;
   private Duration sliceTime = Duration.ZERO;
   private boolean slicesFail;
+  private int nq = 16;
+  private final Map<String, String> params =
+      new TreeMap<>(Map.of("topk", "4", "elanus.search.recall", "0"));
 
   RecallSamplerTest() {
     cluster.reader = request -> respond((ReadRequest.Search) request);
@@ -47,6 +52,14 @@ class RecallSamplerTest {
 
   private ReadResponse respond(ReadRequest.Search search) {
     String slice = search.target().params().get(ReadRequest.Search.Target.SLICE);
+    if (search.grouping() != null) {
+      // Only the search for the groups is approximate. Each row is a group.
+      WorkCounts work = new WorkCounts(search.grouping().selectedGroups() == null ? 1 : 0, 4, 0);
+      return slice == null ? hits(search, work, 1, 3, 5, 7) : hits(search, work, 1, 2, 3, 7);
+    }
+    if ("0.5".equals(search.target().params().get("radius"))) {
+      return hits(search, new WorkCounts(scannedCandidates, 4, 0));
+    }
     if (slice == null) {
       return hits(search, new WorkCounts(scannedCandidates, 4, 0), 1, 3, 5, 7);
     }
@@ -70,24 +83,27 @@ class RecallSamplerTest {
       keys[i] = (long) (10 * scores[i]);
     }
     ReadResponse.Cost cost = FakeCluster.cost(search);
+    ColumnBuilder groups = new ColumnBuilder(DataType.INT64, 0, keys.length);
+    Arrays.stream(keys).forEach(groups::addInteger);
     return new ReadResponse.Hits(
         counts,
         PrimaryKeys.of(keys),
         scores,
-        new ColumnBatch(keys.length, Map.of()),
+        new ColumnBatch(
+            keys.length,
+            search.grouping() == null ? Map.of() : Map.of(FakeCluster.NUMBER_ID, groups.build())),
         /* searchedRows= */ 1_000_000,
         new ReadResponse.Cost(cost.readTs(), 0, cost.waited(), 0, work));
   }
 
   private void searchAfter(Duration pause) {
     cluster.threads.advance(pause);
-    int nq = 16;
     SearchRequest request =
         new SearchRequest(
             new ReadTarget("default", "c", List.of(), "", Map.of(), List.of()),
             new SearchRequest.Queries(
                 DataType.FLOAT_VECTOR, Collections.nCopies(nq, new byte[8]), nq),
-            Map.of("topk", "4", "elanus.search.recall", "0"),
+            params,
             new Consistency(/* useDefault= */ false, ConsistencyLevel.STRONG, 0));
     cluster.threads.await(node.clientApi().search(CONTEXT, request));
     cluster.threads.pump();
@@ -112,6 +128,37 @@ class RecallSamplerTest {
     assertThat(slices).containsExactly("0/2", "1/2");
     assertThat(node.sampledRecalls().getFirst().recall()).isCloseTo(0.5, within(1e-6));
     assertThat(node.sampledRecalls().getFirst().queries()).isEqualTo(16);
+  }
+
+  @Test
+  void countsOnlyTheRangesThatHaveRows() {
+    params.put("radius", "0.5");
+    search(3);
+    params.put("radius", "9");
+
+    search(3);
+
+    assertThat(node.sampledRecalls().getFirst().recall()).isCloseTo(0.5, within(1e-6));
+    assertThat(node.sampledRecalls().getFirst().queries()).isEqualTo(16);
+  }
+
+  @Test
+  void keepsSamplingBatchesWithTheHighestLimit() {
+    params.putAll(Map.of("topk", "16384", "radius", "9"));
+    nq = 64;
+
+    search(20);
+
+    assertThat(node.sampledRecalls().getFirst().queries()).isGreaterThan(16);
+  }
+
+  @Test
+  void measuresGroupsThatAreFilledExactly() {
+    params.putAll(Map.of("group_by_field", "n", "group_size", "2"));
+
+    search(3);
+
+    assertThat(node.sampledRecalls().getFirst().recall()).isCloseTo(0.75, within(1e-6));
   }
 
   @Test

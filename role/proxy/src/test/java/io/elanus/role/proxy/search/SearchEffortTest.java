@@ -443,18 +443,30 @@ class SearchEffortTest {
   }
 
   @Test
-  void learnsFromFirstPagesForAllPagesAndSurvivesDdl() {
-    run(
-        10,
-        _ -> {
-          assertThat(hybridSearch(HOPELESS, "offset", "5")).isEqualTo(1);
-          assertThat(search("a", HOPELESS, "topk", "5", "offset", "5")).isEqualTo(1);
-        });
-    run(10, _ -> hybridSearch(HOPELESS, "offset", "0"));
+  void learnsFromAHybridSearchForAllKindsAndSurvivesDdl() {
+    run(10, _ -> hybridSearch(HOPELESS, "offset", "5"));
     alter(256, Map.of("comment", "changed"));
 
     assertThat(hybridSearch(HOPELESS, "offset", "0")).isEqualTo(64);
-    assertThat(hybridSearch(HOPELESS, "offset", "5")).isEqualTo(64);
     assertThat(search("a", HOPELESS, "topk", "5", "offset", "5")).isEqualTo(64);
+    assertThat(search("a", HOPELESS, "radius", "99")).isEqualTo(64);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"10, radius, 99", "5, offset, 5"})
+  void correctsARareKindOfSearchAmongManyEasyOnes(String limit, String key, String value) {
+    interval = Duration.ofMillis(100);
+
+    run(
+        3,
+        i -> {
+          search("a", 0);
+          if (i % 20 == 0) {
+            search("a", HARD, "topk", limit, key, value);
+          }
+        });
+
+    assertThat(search("a", HARD, "topk", limit, key, value)).isGreaterThan(2);
+    assertThat(search("a", 0)).isEqualTo(1);
   }
 }
