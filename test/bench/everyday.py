@@ -9,9 +9,13 @@ DATA is written by make_sentences.py. SYSTEM is one of:
   duckdb    the scalar queries in DuckDB, in this process (also needs pyarrow)
 
 Filters change with every request, so no cached result is reused. The `beside` steps are searches of a small collection
-while other clients load the large one. The last of them changes its rows. Needs Linux and numpy.
+while other clients load the large one. `beside upserts` and `dense during its upserts` rewrite its rows.
+
+The `dense` steps report the recall of a sample of their calls, and `hybrid` that of its dense search when run alone. The
+exact results are computed after each step: by numpy, or by the server for filters on text and JSON. Needs Linux and numpy.
 """
 import contextlib
+import functools
 import itertools
 import math
 import multiprocessing
@@ -26,18 +30,19 @@ import numpy as np
 from pymilvus import AnnSearchRequest, DataType, Function, FunctionType, MilvusClient, RRFRanker
 
 from default_settings import cores_used
+from harness import Failure
 from harness.bench.dataset import Dataset
-from harness.bench.server import running_server
-from harness.bench.stats import Latencies
+from harness.bench.server import RECALL_TARGET, running_server
+from harness.bench.stats import Latencies, hit_ids, recall
 from harness.cli import new_parser, report
 from harness.process import wait_for
 from harness.usage import cpu_seconds, disk_counters, memory_mib
 
 LARGE, SMALL, SMALL_ROWS, BATCH_ROWS = "large", "small", 20_000, 2000
+SHOPS, RECALL_CALLS, HYBRID_CANDIDATES = 1000, 200, 20
 
-# Conditions on the dynamic field. All but the first need --json.
-DYNAMIC_FILTERS = {
-    "dynamic field": lambda n: f"year >= {2000 + n % 20}",
+# Conditions on the metadata that --json adds to the dynamic field.
+JSON_FILTERS = {
     "dynamic string": lambda n: f'language != "language-{n % 30}"',
     "dynamic date range": lambda n: f'created >= "{2000 + n % 20}-06"',
     "dynamic nested path": lambda n: f'source["page"] >= {n % 300}',
@@ -58,7 +63,7 @@ class Passages:
         data, generator = Dataset(args.data), np.random.default_rng(1)
         self.texts = (args.data / "texts.txt").read_text().splitlines()[:args.rows]
         self.base, self.queries, self.has_json, count = data.base, data.queries, args.json, len(self.texts)
-        self.shop, self.price = generator.integers(1000, size=count), generator.uniform(0, 100, count)
+        self.shop, self.price = generator.integers(SHOPS, size=count), generator.uniform(0, 100, count)
         self.year = generator.integers(2000, 2026, size=count)
 
     def rows(self, start, end):
@@ -83,6 +88,48 @@ class Passages:
         return [self.queries[number % len(self.queries)].tolist()]
 
 
+class Exact:
+    """Exact searches of the large collection. Each takes the numbers of calls, and returns a list of IDs for each."""
+
+    def __init__(self, client, passages):
+        self.client, self.passages = client, passages
+        self.ids, self.base = np.arange(len(passages.texts)), passages.base[:len(passages.texts)]
+        self.norms = np.sqrt(np.einsum("ij,ij->i", self.base, self.base))
+
+    def nearest(self, numbers, limit=10, matches=None):
+        """`matches` returns the mask of the rows that pass the filter of a call."""
+        return [self.best(scores, self.ids[matches(number)] if matches else self.ids, limit) for number, scores in self.scores(numbers)]
+
+    def nearest_by_shop(self, numbers, group_size=1):
+        results = []
+        for _, scores in self.scores(numbers):
+            shop_scores = np.full(SHOPS, -np.inf, scores.dtype)
+            np.maximum.at(shop_scores, self.passages.shop, scores)
+            groups = (self.ids[self.passages.shop == shop] for shop in np.argsort(-shop_scores)[:10])
+            results.append([row for group in groups for row in self.best(scores, group, group_size)])
+        return results
+
+    def scanned_by_server(self, numbers, condition):
+        return [hit_ids(self.client.search(LARGE, self.passages.vector(number), condition(number), 10, anns_field="vector",
+                                           search_params={"params": {RECALL_TARGET: 1}})[0]) for number in numbers]
+
+    def scores(self, numbers):
+        for start in range(0, len(numbers), 50):  # Blocks bound the size of the matrix.
+            block = numbers[start:start + 50]
+            queries = np.array([self.passages.vector(number)[0] for number in block], np.float32)
+            yield from zip(block, queries @ self.base.T / self.norms, strict=True)
+
+    @staticmethod
+    def best(scores, rows, limit):
+        return (rows if len(rows) <= limit else rows[np.argpartition(-scores[rows], limit)[:limit]]).tolist()
+
+
+def recall_figures(found, exact_search):
+    """`found` has the IDs of each call by its number. Calls whose filter matches no row do not count."""
+    pairs = [(ids, expected) for ids, expected in zip(found.values(), exact_search(list(found)), strict=True) if expected]
+    return {"recall": recall(*zip(*pairs))} if pairs else {}
+
+
 class Steps:
     def __init__(self, args, pid):
         self.args, self.pid = args, pid
@@ -90,17 +137,25 @@ class Steps:
     def is_selected(self, step):
         return re.search(self.args.steps, step)
 
-    def measure(self, step, call):
-        """Calls `call` with increasing numbers, first to warm up and then for as long to measure."""
+    def measure(self, step, call, judge=None):
+        """Calls `call` with increasing numbers, first to warm up and then for as long to measure.
+
+        For a search, `judge` returns further figures, given the IDs that a sample of the measured calls found, by their numbers.
+        """
         if not self.is_selected(step):
             return
         numbers = itertools.count(1)
         for _ in range(2):
-            before, latencies, deadline = cpu_seconds(self.pid), Latencies(), time.monotonic() + self.args.seconds
+            before, latencies, found, deadline = cpu_seconds(self.pid), Latencies(), [], time.monotonic() + self.args.seconds
             while time.monotonic() < deadline:
+                number = next(numbers)
                 with latencies.timed():
-                    call(next(numbers))
-        report(step, system=self.args.system, cpu_ms=1000 * (cpu_seconds(self.pid) - before) / len(latencies), **latencies.summary())
+                    result = call(number)
+                if judge:
+                    found.append((number, hit_ids(result[0])))
+        cpu_ms = 1000 * (cpu_seconds(self.pid) - before) / len(latencies)
+        quality = judge(dict(random.Random(1).sample(found, min(len(found), RECALL_CALLS)))) if judge else {}
+        report(step, system=self.args.system, cpu_ms=cpu_ms, **latencies.summary(), **quality)
 
 
 def create(client, name, dim):
@@ -133,26 +188,43 @@ def load(server, passages, unflushed_rows):
     insert(LARGE, count - unflushed_rows, count)
 
 
-def measure_searches(steps, client, passages):
-    def dense(step, options):
-        steps.measure(step, lambda n: client.search(LARGE, passages.vector(n), anns_field="vector", **{"limit": 10, **options(n)}))
+def measure_searches(steps, client, passages, exact):
+    def search(n, limit=10, **options):
+        return client.search(LARGE, passages.vector(n), anns_field="vector", limit=limit, **options)
 
-    dense("dense", lambda _: {})
-    dense("dense with text", lambda _: {"output_fields": ["text", "price"]})
-    dense("dense, limit 100", lambda _: {"limit": 100})
-    dense("dense, one of 1,000 shops", lambda n: {"filter": f"shop == {n % 1000}"})
-    dense("dense, changing range", lambda n: {"filter": f"price > {30 + n / 1000}"})
-    for step, condition in itertools.islice(DYNAMIC_FILTERS.items(), None if passages.has_json else 1):
-        dense(f"dense, {step}", lambda n, condition=condition: {"filter": f"{condition(n)} and id != {n}"})
-    dense("dense, text match", lambda n: {"filter": f'text_match(text, "{passages.words(n, 2)}")'})
-    dense("dense, grouped by shop", lambda _: {"group_by_field": "shop"})
-    dense("dense, 3 in each group", lambda _: {"group_by_field": "shop", "group_size": 3, "strict_group_size": True})
+    def dense(step, call, exact_search, **options):
+        steps.measure(step, call, lambda found: recall_figures(found, functools.partial(exact_search, **options)))
+
+    def filtered(step, condition, matches=None):
+        if matches:
+            dense(step, lambda n: search(n, filter=condition(n)), exact.nearest, matches=matches)
+        else:
+            dense(step, lambda n: search(n, filter=condition(n)), exact.scanned_by_server, condition=condition)
+
+    def judge_dense_search(fused):
+        found = {n: hit_ids(search(n, HYBRID_CANDIDATES)[0]) for n in fused}
+        return {"dense_recall": recall(found.values(), exact.nearest(list(found), HYBRID_CANDIDATES))}
+
+    dense("dense", search, exact.nearest)
+    dense("dense with text", lambda n: search(n, output_fields=["text", "price"]), exact.nearest)
+    dense("dense, limit 100", lambda n: search(n, 100), exact.nearest, limit=100)
+    filtered("dense, one of 1,000 shops", lambda n: f"shop == {n % SHOPS}", lambda n: passages.shop == n % SHOPS)
+    filtered("dense, changing range", lambda n: f"price > {30 + n / 1000}", lambda n: passages.price > 30 + n / 1000)
+    filtered("dense, dynamic field", lambda n: f"year >= {2000 + n % 20} and id != {n}",
+             lambda n: (passages.year >= 2000 + n % 20) & (exact.ids != n))
+    if passages.has_json:
+        for step, condition in JSON_FILTERS.items():
+            filtered(f"dense, {step}", lambda n, condition=condition: f"{condition(n)} and id != {n}")
+    filtered("dense, text match", lambda n: f'text_match(text, "{passages.words(n, 2)}")')
+    dense("dense, grouped by shop", lambda n: search(n, group_by_field="shop"), exact.nearest_by_shop)
+    dense("dense, 3 in each group", lambda n: search(n, group_by_field="shop", group_size=3, strict_group_size=True),
+          exact.nearest_by_shop, group_size=3)
     for count in 3, 12:
         steps.measure(f"keywords, {count} terms",
                       lambda n, count=count: client.search(LARGE, [passages.words(n, count)], anns_field="terms", limit=10))
     steps.measure("hybrid", lambda n: client.hybrid_search(
-        LARGE, [AnnSearchRequest(passages.vector(n), "vector", {}, 20), AnnSearchRequest([passages.words(n, 5)], "terms", {}, 20)],
-        RRFRanker(), limit=10))
+        LARGE, [AnnSearchRequest(passages.vector(n), "vector", {}, HYBRID_CANDIDATES),
+                AnnSearchRequest([passages.words(n, 5)], "terms", {}, HYBRID_CANDIDATES)], RRFRanker(), limit=10), judge_dense_search)
     steps.measure("first iterator page", lambda n: client.search_iterator(LARGE, passages.vector(n), 100, anns_field="vector").next())
 
 
@@ -180,29 +252,38 @@ def disturb(kind, uri, args, stop):
             client.query(LARGE, f'text like "%{passages.words(number, 1)}%x%"', ["count(*)"])
 
 
-def measure_isolation(steps, server, passages):
+def measure_isolation(steps, server, passages, exact):
+    def search(name, n):
+        return server.client.search(name, passages.vector(n), anns_field="vector", limit=10)
+
     context = multiprocessing.get_context("spawn")
     for kind, clients in ("nothing", 0), ("batch searches", 4), ("scans", 4), ("upserts", 1):
-        if not steps.is_selected(f"beside {kind}"):
+        searches_large = kind == "upserts" and steps.is_selected("dense during its upserts")
+        if not (searches_large or steps.is_selected(f"beside {kind}")):
             continue
         stop = context.Event()
         others = [context.Process(target=disturb, args=(kind, server.uri, steps.args, stop), daemon=True) for _ in range(clients)]
         for other in others:
             other.start()
         time.sleep(5)
-        steps.measure(f"beside {kind}", lambda n: server.client.search(SMALL, passages.vector(n), anns_field="vector", limit=10))
+        steps.measure(f"beside {kind}", lambda n: search(SMALL, n))
+        if searches_large:  # The upserts keep the vectors, and so the exact results.
+            steps.measure("dense during its upserts", lambda n: search(LARGE, n), lambda found: recall_figures(found, exact.nearest))
         stop.set()
         for other in others:
             other.join()
+            if other.exitcode != 0:
+                raise Failure(f"a client of the {kind} exited with {other.exitcode}")
 
 
 def run_elanus(args, passages, directory):
     with running_server(args.launcher, directory / "data", directory / "server.log", []) as server:
+        exact = Exact(server.client, passages)
         load(server, passages, args.unflushed_rows)
         steps = Steps(args, server.pid)
-        measure_searches(steps, server.client, passages)
+        measure_searches(steps, server.client, passages, exact)
         measure_queries(steps, server.client, passages)
-        measure_isolation(steps, server, passages)
+        measure_isolation(steps, server, passages, exact)
 
 
 def run_tantivy(args, passages, directory):
