@@ -715,6 +715,36 @@ final class FlusherTest {
   }
 
   @Test
+  void manyPartitionsSealSegmentsEarlyButNoTinyOnes() {
+    try (StreamingHarness harness =
+        new StreamingHarness()
+            .with("dataCoord.segment.maxSize", "2")
+            .with("dataCoord.segment.minSizeFromIdleToSealed", "1")
+            .open()) {
+      List<PartitionMeta> partitions = new ArrayList<>();
+      for (int i = 0; i < 12; i++) {
+        partitions.add(new PartitionMeta(new PartitionId(20 + i), "p" + i, HybridTs.ZERO));
+      }
+      CollectionMeta collection = StreamingFixtures.collection(1).withPartitions(partitions);
+      harness.appendOne(StreamingFixtures.create(collection));
+      harness.coord.add(collection);
+
+      // 0.8 MB each, and so more than four full segments together.
+      for (var partition : partitions) {
+        harness.appendOne(insert(1, partition.id(), 1, 1, 35_000));
+      }
+      harness.threads.pump();
+      assertThat(harness.coord.segments).isEmpty();
+
+      harness.appendOne(insert(1, partitions.getFirst().id(), 1, 1, 15_000));
+      harness.threads.pump();
+      assertThat(harness.coord.segments.values())
+          .extracting(segment -> segment.stats().rows())
+          .containsExactly(50_000);
+    }
+  }
+
+  @Test
   void manySegmentsAreStoredWithOneManualFlush() {
     FullDisk disk = new FullDisk();
     try (StreamingHarness harness = new StreamingHarness().withObjects(disk).open()) {

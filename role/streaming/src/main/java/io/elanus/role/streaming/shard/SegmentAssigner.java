@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 public final class SegmentAssigner {
+  /// A search scans all growing rows, and a shard has a growing segment per partition. Once they
+  /// have the size of this many full ones, a segment is sealed as soon as it is worth an index.
+  private static final int MAX_SCANNED_SEGMENTS = 4;
 
   private final SealConfig config;
   private final long maxSegmentBytes;
@@ -95,7 +98,7 @@ public final class SegmentAssigner {
   }
 
   /// Returns Flush messages for the segments that `bodies` filled. If there are none and the shard
-  /// exceeds its total limit, seals the largest segment.
+  /// has too many unflushed bytes, seals the largest segment.
   public List<Message> sealFull(ShardState shard, List<Message> bodies) {
     TreeMap<PartitionId, GrowingSegmentState> full = new TreeMap<>();
     boolean inserted = false;
@@ -109,9 +112,13 @@ public final class SegmentAssigner {
         }
       }
     }
-    if (inserted && full.isEmpty() && shard.growingBytes() >= config.shardGrowingBytes()) {
+    boolean exceedsLimit = shard.growingBytes() >= config.shardGrowingBytes();
+    if (inserted
+        && full.isEmpty()
+        && (exceedsLimit || shard.growingBytes() / MAX_SCANNED_SEGMENTS >= maxSegmentBytes)) {
       shard.growing().stream()
           .max(Comparator.comparingLong(GrowingSegmentState::bytes))
+          .filter(largest -> exceedsLimit || largest.bytes() >= config.minIdleSizeBytes())
           .ifPresent(largest -> full.put(largest.partitionId(), largest));
     }
     List<Message> flushes = new ArrayList<>(full.size());
