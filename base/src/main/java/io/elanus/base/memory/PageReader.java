@@ -181,6 +181,11 @@ final class PageReader {
     return count;
   }
 
+  /// Returns whether the range `[from, to)` is resident. A warm file assumes that it is.
+  boolean isResident(long from, long to) {
+    return isWarm() || contains(spanOf(from, to));
+  }
+
   boolean isWarm() {
     return hits >= WARM_HITS;
   }

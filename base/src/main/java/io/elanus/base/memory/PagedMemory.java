@@ -24,6 +24,10 @@ public final class PagedMemory {
 
   private static final int WINDOW_BYTES = PageReader.MAX_WINDOW_BYTES;
 
+  /// Memory turns [cold][#isCold] or back when the samples of one kind lead by this many. The gap
+  /// keeps it from changing often if about half of the rows are resident.
+  static final int MAX_MISS_LEAD = 32;
+
   private final MemorySegment bytes;
 
   /// The offset of `bytes` in the file, to which `reader` and `checksums` refer.
@@ -37,6 +41,12 @@ public final class PagedMemory {
 
   /// Equal to `remote` until all of `bytes` is retained. A stale read is as harmless.
   private @Nullable RemoteReader unretained;
+
+  /// The sampled misses less the sampled hits, from 0 to [#MAX_MISS_LEAD]. Like `isCold`, it is
+  /// only a hint, and is updated without synchronization.
+  private int missLead;
+
+  private boolean isCold;
 
   PagedMemory(
       MemorySegment bytes,
@@ -58,6 +68,8 @@ public final class PagedMemory {
     this.checksums = checksums;
     this.remote = remote;
     this.unretained = remote;
+    isCold = remote != null;
+    missLead = isCold ? MAX_MISS_LEAD : 0;
   }
 
   /// Wraps memory that needs no verification. Unless it is mapped, loading does nothing.
@@ -101,6 +113,13 @@ public final class PagedMemory {
   /// recent ones.
   public boolean isWarm() {
     return !isRemote() && (reader == null || reader.isWarm());
+  }
+
+  /// Returns whether most rows of the recent [prefetches][#prefetchRows] had to be read from a disk
+  /// or a remote store. Remote memory starts cold. A few misses suffice to end [#isWarm], so memory
+  /// can be neither.
+  public boolean isCold() {
+    return isCold;
   }
 
   /// Returns whether loading a range would start a request to a remote store.
@@ -264,11 +283,25 @@ public final class PagedMemory {
 
   /// Starts the reads of a later [#loadRows] without waiting for them.
   public void prefetchRows(int[] ids, int count, long rowBytes) {
+    if (count > 0) {
+      sampleResidency(ids[count - 1] * rowBytes, rowBytes);
+    }
     RemoteReader source = unretained;
     if (source != null) {
       source.prefetchIfCheaperThan(count);
     }
     prefetch(count, i -> ids[i] * rowBytes, i -> (ids[i] + 1L) * rowBytes);
+  }
+
+  private void sampleResidency(long offset, long length) {
+    boolean isMiss =
+        needsFetch(offset, length)
+            || (reader != null && !reader.isResident(base + offset, base + offset + length));
+    int lead = missLead + (isMiss ? 1 : -1);
+    if (lead >= 0 && lead <= MAX_MISS_LEAD) {
+      missLead = lead;
+      isCold = isCold ? lead > 0 : lead == MAX_MISS_LEAD;
+    }
   }
 
   /// Starts reading the ranges `[from(i), to(i))` for all `i < count` without waiting for them.

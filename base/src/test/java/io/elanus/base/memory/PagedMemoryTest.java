@@ -97,6 +97,27 @@ class PagedMemoryTest {
   }
 
   @Test
+  void isColdFromWhenMostPrefetchesMissUntilMostHit() {
+    prefetchWithMisses(/* outOfTen= */ 3);
+    assertThat(memory.isCold()).isFalse();
+    prefetchWithMisses(/* outOfTen= */ 5);
+    assertThat(memory.isCold()).isFalse();
+    prefetchWithMisses(/* outOfTen= */ 7);
+    assertThat(memory.isCold()).isTrue();
+    prefetchWithMisses(/* outOfTen= */ 5);
+    assertThat(memory.isCold()).isTrue();
+    prefetchWithMisses(/* outOfTen= */ 3);
+    assertThat(memory.isCold()).isFalse();
+  }
+
+  private void prefetchWithMisses(int outOfTen) {
+    for (int i = 0; i < 10 * PagedMemory.MAX_MISS_LEAD; i++) {
+      cache.resident.set(0, PAGES, i % 10 >= outOfTen);
+      memory.prefetchRows(randomRows(1), 1, ROW);
+    }
+  }
+
+  @Test
   void loadsExactlyTheGivenRanges() {
     long[] bounds = {10L * PAGE, 12L * PAGE + 1, 500, 500, 70L * PAGE - 1, 70L * PAGE};
 

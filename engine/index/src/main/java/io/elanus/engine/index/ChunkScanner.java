@@ -12,9 +12,12 @@ import io.elanus.engine.index.vector.dense.ExactScan;
 import io.elanus.engine.index.vector.dense.SearchScratch;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.minhash.MinHashSignatures;
+import io.elanus.engine.index.vector.rabitq.PreparedQueries;
 import io.elanus.engine.index.vector.rabitq.ScanCodes;
 import io.elanus.engine.index.vector.sparse.SparseRows;
 import java.lang.foreign.MemorySegment;
+import java.util.HashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// Searches the chunks of a growing segment and accumulates the hits across chunks. The scores
@@ -29,6 +32,9 @@ public final class ChunkScanner {
   private final SearchParams params;
   private final TopK[] outs;
   private boolean requiresBand;
+
+  /// By the first query of a batch.
+  private Map<Integer, PreparedQueries> prepared = new HashMap<>();
 
   /// Creates a scanner that collects the hits for row `q` of `queries` in `outs[q]`. The caller
   /// resets the collectors before the first chunk and finishes them after the last.
@@ -121,7 +127,8 @@ public final class ChunkScanner {
         if (chunk.codes == null) {
           ExactScan.scan(vectors, chunk.firstRow, params, filter, scratch);
         } else {
-          chunk.codes.scan(vectors, chunk.encoded, chunk.firstRow, params, filter, scratch);
+          PreparedQueries batch = prepared.computeIfAbsent(q, _ -> new PreparedQueries());
+          chunk.codes.scan(vectors, chunk.encoded, chunk.firstRow, params, filter, scratch, batch);
         }
         scratch.queries.clear();
       }
@@ -147,6 +154,7 @@ public final class ChunkScanner {
     }
     ChunkScanner scanner = new ChunkScanner(queries, metric, params, found);
     scanner.requiresBand = requiresBand;
+    scanner.prepared = prepared;
     scanner.scan(
         new Chunk(chunk.vectors.vectors(), chunk.norms, 0, chunk.codes, chunk.encoded),
         from,

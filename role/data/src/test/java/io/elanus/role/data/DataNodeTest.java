@@ -83,7 +83,12 @@ class DataNodeTest {
         .await(
             node.buildIndex(
                 CONTEXT,
-                new BuildIndex(segment, SegmentFixture.collection(), index(params), INDEX_PATH)))
+                new BuildIndex(
+                    segment,
+                    SegmentFixture.collection(),
+                    index(params),
+                    INDEX_PATH,
+                    /* awaitsMerge= */ false)))
         .index();
   }
 
@@ -173,7 +178,12 @@ class DataNodeTest {
             .await(
                 node.buildIndex(
                     CONTEXT,
-                    new BuildIndex(segment, SegmentFixture.collection(), index, INDEX_PATH)))
+                    new BuildIndex(
+                        segment,
+                        SegmentFixture.collection(),
+                        index,
+                        INDEX_PATH,
+                        /* awaitsMerge= */ false)))
             .index();
 
     assertThat(built.path()).isEqualTo(INDEX_PATH);

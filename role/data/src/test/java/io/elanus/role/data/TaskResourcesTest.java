@@ -149,7 +149,13 @@ class TaskResourcesTest {
                 HybridTs.ZERO);
         threads.await(
             node.buildIndex(
-                context, new BuildIndex(segment, SegmentFixture.collection(), index, OUTPUT)));
+                context,
+                new BuildIndex(
+                    segment,
+                    SegmentFixture.collection(),
+                    index,
+                    OUTPUT,
+                    /* awaitsMerge= */ false)));
       }
     } finally {
       assertThat(budget.reservedBytes()).as(task).isZero();

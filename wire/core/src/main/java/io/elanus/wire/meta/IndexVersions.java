@@ -13,8 +13,8 @@ public final class IndexVersions {
   /// Below this dimension, only IVF_RABITQ has codes, and AUTOINDEX is an HNSW graph.
   private static final int MIN_CLUSTERED_DIM = 32;
 
-  /// Up to this many rows, AUTOINDEX has no parents, so a rebuild would give the same structure.
-  private static final int MAX_ROWS_WITHOUT_PARENTS = 65_536;
+  /// Up to this many rows, AUTOINDEX has the same lists in versions 1 and 2.
+  private static final int MAX_COARSE_ROWS = 65_536;
 
   private IndexVersions() {}
 
@@ -26,9 +26,9 @@ public final class IndexVersions {
     if (!hasCodes(index, field)) {
       return 0;
     }
-    // In version 2, AUTOINDEX has finer lists under parents.
+    // In version 2, AUTOINDEX has finer lists.
     boolean isAuto = IndexParamKeys.indexType(index.buildParams()).equalsIgnoreCase("AUTOINDEX");
-    return isAuto && rows > MAX_ROWS_WITHOUT_PARENTS ? 2 : 1;
+    return isAuto && rows > MAX_COARSE_ROWS ? 2 : 1;
   }
 
   /// Returns whether the files of `index` on `field` hold only clustered codes.

@@ -89,7 +89,13 @@ public interface DataNodeService {
   /// @param collection supplies the schema
   /// @param index the index definition
   /// @param path the object store key of the output
-  record BuildIndex(SegmentMeta segment, CollectionMeta collection, IndexMeta index, String path) {}
+  /// @param awaitsMerge whether an automatic compaction is expected to replace the segment
+  record BuildIndex(
+      SegmentMeta segment,
+      CollectionMeta collection,
+      IndexMeta index,
+      String path,
+      boolean awaitsMerge) {}
 
   /// The result of a build, in which `index` describes the uploaded file.
   record IndexBuilt(SegmentIndexMeta index) {}

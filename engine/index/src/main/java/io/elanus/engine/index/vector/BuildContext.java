@@ -13,7 +13,15 @@ import java.util.concurrent.Executor;
 ///   delays
 /// @param parallelism the maximum number of threads, including the calling thread
 /// @param workspace cancels the build and owns the index's memory; closing it invalidates the index
-public record BuildContext(long seed, Executor executor, int parallelism, Workspace workspace) {
+/// @param isShortLived whether a merge will soon replace the index, so that the build omits what
+///   only makes searches cheaper
+public record BuildContext(
+    long seed, Executor executor, int parallelism, Workspace workspace, boolean isShortLived) {
+  /// Creates the context of an index that lasts.
+  public BuildContext(long seed, Executor executor, int parallelism, Workspace workspace) {
+    this(seed, executor, parallelism, workspace, /* isShortLived= */ false);
+  }
+
   /// Creates a context whose memory is not charged to a budget.
   public BuildContext(long seed, Executor executor, int parallelism) {
     this(seed, executor, parallelism, Workspace.UNTRACKED);

@@ -67,7 +67,8 @@ public final class JointSearch {
   ///
   /// @param members at least one, with fewer than 2^31 rows in total
   /// @param groups a search that [finds groups][GroupSearch#findsGroups], or null for single hits
-  public static void search(
+  /// @return for each query of the range, a score that `k` hits with distinct keys reach, or NaN
+  public static float[] search(
       List<Member> members,
       SearchSpec spec,
       @Nullable GroupSearch groups,
@@ -82,19 +83,23 @@ public final class JointSearch {
     }
     try (ClusteredSearcher searcher = ClusteredSearcher.open(parts)) {
       JointSearch search = new JointSearch(members, spec, searcher);
+      float[] worstScores = new float[toQuery - fromQuery];
+      Arrays.fill(worstScores, Float.NaN);
       for (int q = fromQuery; q < toQuery; q++) {
         if (groups == null) {
-          search.search(q);
+          worstScores[q - fromQuery] = search.search(q);
         } else if (!search.findGroups(groups, q)) {
           for (Member member : members) {
             groups.search(member.segment, spec, member.selection, q, q + 1, member.outs);
           }
         }
       }
+      return worstScores;
     }
   }
 
-  private void search(int query) {
+  /// Returns the score of the worst hit if there are `k` distinct keys, and otherwise NaN.
+  private float search(int query) {
     int depth = spec.k();
     while (true) {
       int total = collect(query, depth);
@@ -106,7 +111,7 @@ public final class JointSearch {
                 member.segment, spec, HitIdMapping.ROWS, member.outs[query]);
           }
         }
-        return;
+        return distinct > 0 && distinct >= spec.k() ? hits.scoreAt(hits.size() - 1) : Float.NaN;
       }
       depth = (int) Math.min((long) DistinctSearch.GROWTH_FACTOR * depth, DistinctSearch.MAX_DEPTH);
     }

@@ -107,6 +107,14 @@ final class CompactionPlanner {
     return plans;
   }
 
+  /// Returns whether [#plan] would merge the segment with others if none were busy.
+  boolean willMerge(SegmentMeta segment) {
+    return mergeableGroups(Set.of()).stream()
+        .filter(group -> group.contains(segment))
+        .flatMap(group -> packTiers(group).stream())
+        .anyMatch(bin -> bin.contains(segment));
+  }
+
   Collection<List<SegmentMeta>> mergeableGroups(Set<SegmentId> busy) {
     Map<Group, List<SegmentMeta>> groups = new TreeMap<>();
     for (SegmentMeta meta : candidates(busy)) {
@@ -259,7 +267,7 @@ final class CompactionPlanner {
   }
 
   /// Returns whether the segment is below half of the target size in both rows and bytes.
-  private boolean isSmall(SegmentMeta segment) {
+  boolean isSmall(SegmentMeta segment) {
     return segment.stats().rows() * 2L < config.targetRows()
         && segment.stats().sizeBytes() * 2 < config.targetBytes();
   }

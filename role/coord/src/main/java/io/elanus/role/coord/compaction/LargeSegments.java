@@ -124,19 +124,11 @@ final class LargeSegments {
   /// Returns a merge that may start now, or null.
   @Nullable CompactionPlan planMerge(
       CollectionMeta collection, CompactionPlanner planner, Set<SegmentId> busy) {
-    List<SegmentMeta> live = stateOf(collection).live().stream().map(SegmentRecord::meta).toList();
-    int queryNodes = host.nodes().queryNodes().nodes().size();
     // Until the last output is indexed, its inputs still occupy the disk.
-    if (queryNodes == 0 || hasUnindexed(collection)) {
+    if (host.nodes().queryNodes().nodes().isEmpty() || hasUnindexed(collection)) {
       return null;
     }
-    // The other half is for the index, and for the writes until the inputs are deleted.
-    long maxBytes =
-        Math.min(spareDiskBytes() / 2, fallbackBytes.getOrDefault(collection.id(), MAX_BYTES));
-    maxBytes = Math.min(maxBytes, indexableBytes.getOrDefault(collection.id(), MAX_BYTES));
-    if (queryNodes > 1) {
-      maxBytes = Math.min(maxBytes, bytesOf(live) / (2L * queryNodes)); // Keeps them balanced.
-    }
+    long maxBytes = maxBytesOf(collection);
     for (List<SegmentMeta> group : groupsOf(collection, planner)) {
       // An input without an index may have a growing copy, which would stay in memory for too long.
       List<SegmentMeta> ready =
@@ -149,6 +141,27 @@ final class LargeSegments {
       }
     }
     return null;
+  }
+
+  /// Returns whether a merge will take the segment once its other inputs are ready.
+  boolean willMerge(CollectionMeta collection, CompactionPlanner planner, SegmentMeta segment) {
+    long maxBytes = maxBytesOf(collection);
+    return groupsOf(collection, planner).stream()
+        .filter(group -> group.contains(segment))
+        .anyMatch(group -> pack(collection, group, maxBytes).inputs.contains(segment));
+  }
+
+  private long maxBytesOf(CollectionMeta collection) {
+    List<SegmentMeta> live = stateOf(collection).live().stream().map(SegmentRecord::meta).toList();
+    int queryNodes = host.nodes().queryNodes().nodes().size();
+    // The other half is for the index, and for the writes until the inputs are deleted.
+    long maxBytes =
+        Math.min(spareDiskBytes() / 2, fallbackBytes.getOrDefault(collection.id(), MAX_BYTES));
+    maxBytes = Math.min(maxBytes, indexableBytes.getOrDefault(collection.id(), MAX_BYTES));
+    if (queryNodes > 1) {
+      maxBytes = Math.min(maxBytes, bytesOf(live) / (2L * queryNodes)); // Keeps them balanced.
+    }
+    return maxBytes;
   }
 
   /// Halves the size of the collection's next merges if this one has failed.

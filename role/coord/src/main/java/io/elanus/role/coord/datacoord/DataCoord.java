@@ -115,7 +115,6 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
         new GarbageCollector(
             deps, context.deps().stores(), config.gc(), attachedUsage, capturer, () -> holds);
     this.runner = new TaskRunner(deps);
-    this.indexing = new IndexBuilds(deps, runner, config.indexing(), attachedListener, gc::discard);
     Gauge.builder("elanus_gc_held_orphans", gc, GarbageCollector::heldOrphans)
         .description("Unreferenced paths that are kept because the metadata may have lost them.")
         .register(context.deps().runtime().metrics());
@@ -128,6 +127,14 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
             new CompactionObserver(),
             () -> holds.unreadySegments(),
             context);
+    this.indexing =
+        new IndexBuilds(
+            deps,
+            runner,
+            config.indexing(),
+            attachedListener,
+            gc::discard,
+            compaction::awaitsMerge);
     this.jobs = new CompactionJobs(context.store(), loop, segments, compaction, ids);
     this.queries =
         new SegmentQueries(catalog, segments, indexing, compaction, config.indexing().minRows());

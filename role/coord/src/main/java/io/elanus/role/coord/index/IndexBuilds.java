@@ -37,6 +37,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -75,6 +76,7 @@ public final class IndexBuilds {
   private final TaskKind rebuilds;
   private final SegmentListener listener;
   private final Consumer<String> onFileReplaced;
+  private final BiPredicate<CollectionMeta, SegmentMeta> awaitsMerge;
   private final Coalescer<CollectionId> scans;
 
   /// The unfinished builds. Has no empty maps.
@@ -87,12 +89,15 @@ public final class IndexBuilds {
   ///
   /// @param listener is notified after a successful or failed build is recorded
   /// @param onFileReplaced receives the key of a retired file once no record refers to it
+  /// @param awaitsMerge see [BuildIndex#awaitsMerge]
   public IndexBuilds(
       SchedulerDeps deps,
       TaskRunner runner,
       DataCoordConfig.Indexing config,
       SegmentListener listener,
-      Consumer<String> onFileReplaced) {
+      Consumer<String> onFileReplaced,
+      BiPredicate<CollectionMeta, SegmentMeta> awaitsMerge) {
+    this.awaitsMerge = awaitsMerge;
     this.deps = deps;
     this.runner = runner;
     this.minRows = config.minRows();
@@ -225,8 +230,8 @@ public final class IndexBuilds {
       this.location = location;
     }
 
-    /// Returns null if the build is obsolete.
-    private @Nullable BuildIndex request(String path) {
+    /// Returns the index to build, or null if the build is obsolete.
+    private @Nullable IndexMeta neededIndex() {
       CollectionId id = location.collectionId();
       CollectionMeta collection = deps.catalog().collection(id);
       SegmentRecord record = deps.segments().of(id).record(key.segment());
@@ -235,7 +240,7 @@ public final class IndexBuilds {
       }
       for (IndexMeta index : deps.catalog().indexesToBuild(id)) {
         if (index.id().equals(key.index()) && kind().equals(kindOf(record, index, collection))) {
-          return new BuildIndex(record.meta(), collection, index, path);
+          return index;
         }
       }
       return null;
@@ -243,14 +248,20 @@ public final class IndexBuilds {
 
     @Override
     protected boolean isNeeded() {
-      return request(/* path= */ "") != null;
+      return neededIndex() != null;
     }
 
     @Override
     protected CompletableFuture<IndexBuilt> send(
         DataNodeService node, CallContext context, long buildId) {
       String path = ObjectPaths.index(location.collectionId(), key.segment(), key.index(), buildId);
-      BuildIndex request = Objects.requireNonNull(request(path));
+      CollectionId id = location.collectionId();
+      CollectionMeta collection = Objects.requireNonNull(deps.catalog().collection(id));
+      SegmentMeta segment =
+          Objects.requireNonNull(deps.segments().of(id).record(key.segment())).meta();
+      IndexMeta index = Objects.requireNonNull(neededIndex());
+      BuildIndex request =
+          new BuildIndex(segment, collection, index, path, awaitsMerge.test(collection, segment));
       CompletableFuture<IndexBuilt> response = node.buildIndex(context, request);
       return kind().equals(builds)
           ? response

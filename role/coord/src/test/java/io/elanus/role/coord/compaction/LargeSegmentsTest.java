@@ -146,6 +146,28 @@ final class LargeSegmentsTest {
   }
 
   @Test
+  void buildsOfALongLoadAreMostlyMarkedAsAwaitingAMerge() {
+    define(768, "AUTOINDEX");
+
+    ingest(/* rows= */ 2_500_000, /* rowsPerFlush= */ 22_000);
+
+    assertThat(settledRows()).containsExactly(2_500_000);
+    assertThat(fixture.dataNode.lastingBuildRows).endsWith(2_500_000).doesNotContain(22_000);
+    // Only before the load has enough rows for a large segment.
+    assertThat(fixture.dataNode.lastingBuildRows.stream().mapToInt(rows -> rows).sum() - 2_500_000)
+        .isLessThan(1_000_000);
+  }
+
+  @Test
+  void mergedSegmentsThatStaySmallAwaitNoMerge() {
+    define(768, "AUTOINDEX");
+
+    ingest(/* rows= */ 176_000, /* rowsPerFlush= */ 22_000);
+
+    assertThat(settledRows()).hasSize(2).isEqualTo(fixture.dataNode.lastingBuildRows);
+  }
+
+  @Test
   void growthWithPausesIsRewrittenAtMostFourTimes() {
     define(3072, "IVF_RABITQ");
 

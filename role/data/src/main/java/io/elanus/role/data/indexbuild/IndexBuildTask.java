@@ -134,7 +134,8 @@ public final class IndexBuildTask {
       }
       // The seed depends only on the ids, so that a retry uses the same one.
       long seed = request.segment().id().value() * 31 + index.id().value();
-      BuildContext context = new BuildContext(seed, helpers, parallelism, workspace);
+      BuildContext context =
+          new BuildContext(seed, helpers, parallelism, workspace, request.awaitsMerge());
       VectorIndex built =
           VectorIndexBuilder.addCodes(
               VectorIndexBuilder.build(build, metric, vectors, context), context);

@@ -149,9 +149,10 @@ public final class SearchStrategy {
     return boosting == null && groups == null;
   }
 
-  void searchJointly(
+  /// See [JointSearch#search].
+  float[] searchJointly(
       List<JointSearch.Member> members, SearchSpec spec, int fromQuery, int toQuery) {
-    JointSearch.search(members, spec, groups, fromQuery, toQuery);
+    return JointSearch.search(members, spec, groups, fromQuery, toQuery);
   }
 
   /// Throws `PARAMETER_INVALID` if the possible hits in `targets` exceed the output limit.

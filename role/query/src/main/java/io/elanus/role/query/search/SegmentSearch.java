@@ -76,7 +76,7 @@ public final class SegmentSearch implements SegmentWork {
   private final int queriesPerJointUnit;
   private final int jointUnits;
 
-  /// By query, the worst score of a segment that has `k` hits, or NaN; empty if segments cannot use
+  /// By query, the worst score of a unit that has `k` hits, or NaN; empty if segments cannot use
   /// them. Units race for the elements, which is harmless because each of their values is valid.
   private final float[] competitiveScores;
 
@@ -142,7 +142,9 @@ public final class SegmentSearch implements SegmentWork {
     void retainHits(int from, int to) {
       long retained = 0;
       for (int q = from; q < to; q++) {
-        shareWorstScore(q, topKs[q]);
+        if (topKs[q].size() > 0 && topKs[q].size() >= spec.k()) {
+          shareWorstScore(q, topKs[q].scoreAt(topKs[q].size() - 1));
+        }
         topKs[q].trim();
         retained += topKs[q].sizeBytes();
       }
@@ -203,9 +205,8 @@ public final class SegmentSearch implements SegmentWork {
     Arrays.fill(competitiveScores, Float.NaN);
   }
 
-  private void shareWorstScore(int query, TopK hits) {
-    if (query < competitiveScores.length && hits.size() > 0 && hits.size() >= spec.k()) {
-      float worst = hits.scoreAt(hits.size() - 1);
+  private void shareWorstScore(int query, float worst) {
+    if (query < competitiveScores.length) {
       float known = competitiveScores[query];
       if (Float.isNaN(known) || (spec.metric().isLargerBetter() ? worst > known : worst < known)) {
         competitiveScores[query] = worst;
@@ -359,7 +360,10 @@ public final class SegmentSearch implements SegmentWork {
         members.add(new JointSearch.Member(segment, index, selection, state.topKs));
       }
       try (var _ = WorkScope.temporary()) {
-        strategy.searchJointly(members, spec, from, to);
+        float[] worstScores = strategy.searchJointly(members, spec, from, to);
+        for (int q = from; q < to; q++) {
+          shareWorstScore(q, worstScores[q - from]);
+        }
       }
       for (SegmentState state : joint) {
         state.retainHits(from, to);
@@ -409,6 +413,9 @@ public final class SegmentSearch implements SegmentWork {
       case SealedSegment sealed -> {
         VectorIndex index = sealed.index(spec.field());
         segmentSpan.with("index", index == null ? "none" : index.type().name());
+        if (index instanceof ClusteredIndex codes) {
+          segmentSpan.with("index.copies", codes.copiesPerRow());
+        }
       }
       case GrowingSegment growing ->
           segmentSpan.with("rows.indexed", growing.indexedRows(spec.field()));

@@ -70,7 +70,11 @@ class SegmentSearchTest {
   private final List<SegmentTarget> targets = new ArrayList<>();
 
   private @Nullable GroupSearch groups;
-  private boolean hasScanCodes;
+
+  /// The number of leading segments that have scan codes instead of clustered ones.
+  private int scannedSegments;
+
+  private boolean runsUnitsInOrder;
 
   @AfterEach
   void release() {
@@ -100,7 +104,7 @@ class SegmentSearchTest {
         keys.addInteger(keyOf.applyAsLong(row));
         // One group has half of the rows.
         values.addInteger(row % 2 == 0 ? 0 : row % 101);
-        if (row % 7 == 0 && !hasScanCodes) {
+        if (row % 7 == 0 && scannedSegments == 0) {
           vectors.addNull();
         } else {
           vectors.addFloatVector(vector(seedOf.applyAsLong(row)), 0);
@@ -116,6 +120,7 @@ class SegmentSearchTest {
       SealedSegment segment = SealedSegment.open(store, "segment");
       segment.applyDeletes(PrimaryKeys.of(new long[] {3, 500, 901}), new long[] {2, 2, 2});
       if (id < 3) {
+        boolean hasScanCodes = id < scannedSegments;
         BuildContext context = BuildContext.singleThreaded(/* seed= */ 1);
         segment.attachIndex(
             VECTOR,
@@ -145,7 +150,7 @@ class SegmentSearchTest {
         exhaustive.merge(exhaustive.hits(), RowPartitions.NONE, /* stringKeys= */ false);
     MergedHits actual = joint.merge(joint.hits(), RowPartitions.NONE, /* stringKeys= */ false);
 
-    assertThat(joint.unitCount() < exhaustive.unitCount()).isEqualTo(!hasScanCodes);
+    assertThat(joint.unitCount() < exhaustive.unitCount()).isEqualTo(scannedSegments < 3);
     assertThat(joint.searchedRows()).isEqualTo(exhaustive.searchedRows());
     assertThat(actual).usingRecursiveComparison().isEqualTo(expected);
   }
@@ -162,8 +167,8 @@ class SegmentSearchTest {
             /* threads= */ 2,
             Span.NONE);
     // Units may run in any order.
-    for (int unit = search.unitCount() - 1; unit >= 0; unit--) {
-      search.runUnit(unit);
+    for (int i = 0; i < search.unitCount(); i++) {
+      search.runUnit(runsUnitsInOrder ? i : search.unitCount() - 1 - i);
     }
     return search;
   }
@@ -182,7 +187,19 @@ class SegmentSearchTest {
   @ParameterizedTest
   @ValueSource(ints = {4 * ROWS, 150, 7})
   void scansSkipOnlyRowsThatEarlierSegmentsHaveBeaten(int distinctKeys) {
-    hasScanCodes = true;
+    scannedSegments = 3;
+    addSegments(row -> row % distinctKeys, row -> row % 900);
+
+    assertMatchesExhaustive(1, "", Map.of());
+    assertMatchesExhaustive(10, "", Map.of());
+    assertMatchesExhaustive(10, "pk % 2 == 0", Map.of("radius", "45000", "range_filter", "25000"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {4 * ROWS, 150, 7})
+  void scansSkipOnlyRowsThatTheJointSearchHasBeaten(int distinctKeys) {
+    scannedSegments = 1;
+    runsUnitsInOrder = true;
     addSegments(row -> row % distinctKeys, row -> row % 900);
 
     assertMatchesExhaustive(1, "", Map.of());

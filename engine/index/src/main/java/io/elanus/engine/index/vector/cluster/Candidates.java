@@ -8,6 +8,7 @@ import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.dense.ExactScan;
 import io.elanus.engine.index.vector.dense.QueryBatch;
 import io.elanus.engine.index.vector.dense.VectorRows;
+import io.elanus.engine.index.vector.util.IdSet;
 import io.elanus.engine.index.vector.util.LongHeap;
 import io.elanus.engine.index.vector.util.ScoredId;
 import java.util.Arrays;
@@ -29,7 +30,11 @@ final class Candidates {
 
   /// The best `k` candidates are rescored when this many are queued, plus a multiple of `k`, and
   /// again whenever the queue has tripled.
-  private static final int FIRST_RESCORE = 1024;
+  private static final int FIRST_RESCORE = 256;
+
+  /// Replaces [#FIRST_RESCORE] if the vectors are cold, because each batch then waits for its
+  /// reads.
+  private static final int FIRST_COLD_RESCORE = 1024;
 
   /// Rows whose bounds enclose the ceiling are rescored when this many are queued.
   private static final int CEILING_BATCH = 256;
@@ -37,6 +42,7 @@ final class Candidates {
   private static final int[] NO_IDS = {};
 
   private final LongHeap queue = new LongHeap();
+  private final IdSet addedOnce = new IdSet();
   private final int[] batch = new int[MAX_BATCH];
   private final int[] rowIds = new int[MAX_BATCH];
   private final float[] similarities = new float[MAX_BATCH];
@@ -48,6 +54,7 @@ final class Candidates {
   private int[] firstIds = {0};
 
   private SearchParams params = SearchParams.DEFAULT;
+  private int firstRescore;
   private int nextRescore;
   private int queuedAtCeiling;
   private float floor;
@@ -62,6 +69,10 @@ final class Candidates {
   void setParts(List<VectorRows> newParts, int[] newFirstIds) {
     parts = newParts;
     firstIds = newFirstIds;
+    firstRescore = FIRST_RESCORE;
+    for (VectorRows part : parts) {
+      firstRescore = part.isCold() ? FIRST_COLD_RESCORE : firstRescore;
+    }
   }
 
   /// Starts a query whose hits go to `out`, and returns its prepared form.
@@ -70,8 +81,9 @@ final class Candidates {
     params = newParams;
     firstPage = NO_IDS;
     queue.clear();
+    addedOnce.clear();
     queuedAtCeiling = 0;
-    nextRescore = (int) Math.min(MAX_QUEUED, FIRST_RESCORE + 4L * out.k());
+    nextRescore = (int) Math.min(MAX_QUEUED, firstRescore + 4L * out.k());
     updateFloor();
     float inner = params.isRange() ? params.rangeFilter() : Float.NaN;
     boolean isLargerBetter = parts.getFirst().metric().isLargerBetter();
@@ -128,6 +140,14 @@ final class Candidates {
     } else if (queue.size() >= nextRescore) {
       rescore(queries.out(0).k());
       nextRescore = (int) Math.min(MAX_QUEUED, 3L * nextRescore);
+    }
+  }
+
+  /// Like [#add] for a row that may have two copies, of which only the first competitive one
+  /// counts.
+  void addOnce(int id, float upperBound) {
+    if (upperBound >= floor && addedOnce.add(id)) {
+      add(id, upperBound);
     }
   }
 
@@ -243,6 +263,6 @@ final class Candidates {
   }
 
   long sizeBytes() {
-    return queue.sizeBytes();
+    return queue.sizeBytes() + addedOnce.sizeBytes();
   }
 }

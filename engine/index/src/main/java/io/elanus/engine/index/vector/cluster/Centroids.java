@@ -12,7 +12,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.util.Objects;
 
-/// The centroids of a [ClusteredIndex], and the extent of each one's list.
+/// The centroids of a [ClusteredIndex], and the statistics of each one's first copies.
 ///
 /// A centroid is a point in the sense of [RaBitQEncoder]. After the rotation its components have
 /// similar magnitudes, so it is stored as int8 values and a scale. Codes are relative to this
@@ -22,14 +22,11 @@ import java.util.Objects;
 ///
 /// | index | type | content |
 /// | --- | --- | --- |
-/// | 0 | int32 | the number of the group after the list's last one |
+/// | 0 | int32 | the number of the group after the list's last one among the first copies |
 /// | 1 | float32 | the scale of the centroid's int8 values |
 /// | 2 | float32 | the squared norm of the centroid |
 /// | 3 | float32 | [RaBitQEncoder#dotCenter] of the centroid |
 /// | 4 | float32 | the *radius*: the root mean square distance of the rows from the centroid |
-///
-/// The *parents* of an index have the same form, except that their extent is a range of lists
-/// instead of groups.
 ///
 /// Immutable once the builder has filled it.
 final class Centroids {
@@ -107,12 +104,24 @@ final class Centroids {
 
   /// Stores the rounded centroid in `point`.
   void copyPoint(int list, float[] point) {
-    float scale = get(list, SCALE);
-    byte[] rounded =
-        points.asSlice((long) list * point.length, point.length).toArray(ValueLayout.JAVA_BYTE);
+    float scale = scale(list);
+    long values = addressOf(list);
     for (int i = 0; i < point.length; i++) {
-      point[i] = rounded[i] * scale;
+      point[i] = NativeMemory.byteAt(values + i) * scale;
     }
+  }
+
+  /// Returns the address of a centroid's int8 values.
+  long addressOf(int list) {
+    return matrix.addressOf(list);
+  }
+
+  float scale(int list) {
+    return get(list, SCALE);
+  }
+
+  int dim() {
+    return matrix.dim();
   }
 
   void setEndGroup(int list, int endGroup) {
@@ -131,12 +140,13 @@ final class Centroids {
     return table.length / ENTRY_VALUES;
   }
 
-  int firstGroup(int list) {
-    return list == 0 ? 0 : endGroup(list - 1);
-  }
-
-  int endGroup(int list) {
-    return table[list * ENTRY_VALUES];
+  /// Returns the first group of each list's first copies, followed by the number of their groups.
+  int[] firstGroups() {
+    int[] groups = new int[count() + 1];
+    for (int list = 0; list < count(); list++) {
+      groups[list + 1] = table[list * ENTRY_VALUES];
+    }
+    return groups;
   }
 
   float squaredNorm(int list) {
@@ -154,12 +164,7 @@ final class Centroids {
   /// Returns whether a list is *tight*: so small, for its distance from the center, that the
   /// rounding of its centroid and of the estimates hides the differences between its rows.
   boolean isTight(int list) {
-    return radius(list) < maxTightRadius * get(list, SCALE);
-  }
-
-  /// Returns the mean squared length of a list's rows, less that of the center.
-  float squaredRowLength(int list) {
-    return squaredNorm(list) + 2 * dotCenter(list) + radius(list) * radius(list);
+    return radius(list) < maxTightRadius * scale(list);
   }
 
   private float get(int list, int index) {
@@ -173,7 +178,7 @@ final class Centroids {
     KERNELS.dots(
         NativeMemory.addressOf(point), new NarrowKernels.Rows(matrix, lists, 0, count), out);
     for (int i = 0; i < count; i++) {
-      out[i] *= get(lists[i], SCALE);
+      out[i] *= scale(lists[i]);
     }
   }
 }

@@ -2,7 +2,7 @@ package io.elanus.engine.index.vector.cluster;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.memory.IntArray;
-import io.elanus.base.memory.PagedMemory;
+import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
@@ -13,13 +13,15 @@ import io.elanus.engine.index.vector.dense.DenseIndex;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.flat.FlatIndex;
 import io.elanus.engine.index.vector.ivf.IvfIndex;
-import io.elanus.engine.index.vector.kernel.RaBitQKernels;
 import io.elanus.engine.index.vector.rabitq.RaBitQSpace;
+import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// The inverted lists of one segment. A list is a range of groups of RaBitQ codes, relative to its
-/// centroid. The outliers of the vectors are in no list.
+/// The inverted lists of one segment. Each row has a RaBitQ code in the list of its nearest
+/// centroid, which is its *first copy*. If that makes searches cheaper, most rows also have a
+/// *second copy* in another list. The outliers of the vectors are in no list.
 ///
 /// The codes also accompany the graph or the lists of every other approximate type, which is then
 /// their [#literal] index, and whose type they report.
@@ -29,60 +31,71 @@ public final class ClusteredIndex implements DenseIndex {
   /// The row of a position that pads a list, and the position of an outlier.
   static final int NONE = -1;
 
-  /// Rows have equal lengths if the standard deviation of their square among the lists is at most
-  /// this share of the mean squared radius.
-  private static final double MAX_LENGTH_DEVIATION = 0.05;
+  /// Under IP, the best rows of a list exceed its centroid by about this many times the product of
+  /// the radius and the length of the query.
+  private static final float IP_OPTIMISM = 0.3f;
+
+  /// Under L2 and COSINE, this share of the squared radius counts toward a list's distance. The
+  /// centroid of a wide list lies near the middle of the data, and so closer to most queries than
+  /// its rows do.
+  private static final float RADIUS_PENALTY = 0.5f;
 
   private final IndexType type;
   private final VectorRows rows;
   private final RaBitQSpace space;
   private final Centroids centroids;
-  private final Centroids parents;
-  private final PagedMemory codes;
-  private final IntArray rowIds;
-  private final IntArray positions;
-
-  /// The number of rows in the lists before each one, and in all of them.
-  private final int[] rowsBefore;
-
-  private final boolean hasUnequalLengths;
-  private final float ownCosine;
+  private final Copies copies;
   private final @Nullable DenseIndex literal;
+  private final int[] sizes;
+  private final int[] tightLists;
+  private final CentroidCodes centroidCodes;
+  private final float ownCosine;
 
-  /// The centroids of the lists, and those of their parents, of which small indexes have none.
-  record Levels(Centroids lists, Centroids parents) {}
+  /// The codes of the rows.
+  ///
+  /// @param positions the position of each row among the first copies
+  record Copies(CodeLists first, IntArray positions, @Nullable CodeLists second) {}
 
-  /// The row at each position, and its inverse.
-  record Order(IntArray rowIds, IntArray positions) {}
-
+  /// Creates an index. The row ids of the first copies must be readable.
   ClusteredIndex(
-      IndexType type,
-      VectorRows rows,
-      RaBitQSpace space,
-      Levels levels,
-      PagedMemory codes,
-      Order order,
-      @Nullable DenseIndex literal) {
+      IndexType type, VectorRows rows, RaBitQSpace space, Centroids centroids, Copies copies) {
     this.type = type;
     this.rows = rows;
     this.space = space;
-    this.centroids = levels.lists;
-    this.parents = levels.parents;
-    this.codes = codes;
-    this.rowIds = order.rowIds;
-    this.positions = order.positions;
-    this.literal = literal;
-    rowsBefore = new int[centroids.count() + 1];
-    for (int list = 0; list < centroids.count(); list++) {
-      int start = RaBitQKernels.GROUP * centroids.firstGroup(list);
-      int end = RaBitQKernels.GROUP * centroids.endGroup(list);
-      while (end > start && rowIds.get(end - 1) == NONE) {
-        end--;
-      }
-      rowsBefore[list + 1] = rowsBefore[list] + end - start;
+    this.centroids = centroids;
+    this.copies = copies;
+    literal = null;
+    sizes = new int[centroids.count()];
+    Arrays.setAll(sizes, copies.first::sizeOf);
+    tightLists = IntStream.range(0, sizes.length).filter(centroids::isTight).toArray();
+    float[] biases = new float[sizes.length];
+    for (int list = 0; list < biases.length; list++) {
+      biases[list] = sizes[list] == 0 ? Float.NEGATIVE_INFINITY : biasOf(list);
     }
-    hasUnequalLengths = compareLengths();
+    centroidCodes = new CentroidCodes(centroids, biases);
     ownCosine = averageOwnCosine();
+  }
+
+  private ClusteredIndex(ClusteredIndex other, Copies copies, @Nullable DenseIndex literal) {
+    this.copies = copies;
+    this.literal = literal;
+    type = literal == null ? other.type : literal.type();
+    rows = other.rows;
+    space = other.space;
+    centroids = other.centroids;
+    sizes = other.sizes;
+    tightLists = other.tightLists;
+    centroidCodes = other.centroidCodes;
+    ownCosine = other.ownCosine;
+  }
+
+  /// Returns the part of a list's [priority][CentroidCodes] that does not depend on the query.
+  private float biasOf(int list) {
+    float radius = centroids.radius(list);
+    if (rows.metric() == MetricType.IP) {
+      return 2 * (centroids.dotCenter(list) + IP_OPTIMISM * space.typicalNorm() * radius);
+    }
+    return -centroids.squaredNorm(list) - RADIUS_PENALTY * radius * radius;
   }
 
   private float averageOwnCosine() {
@@ -90,7 +103,7 @@ public final class ClusteredIndex implements DenseIndex {
     for (int list = 0; list < centroids.count(); list++) {
       double squaredNorm = centroids.squaredNorm(list) + Float.MIN_NORMAL;
       double cosine = Math.sqrt(squaredNorm / (squaredNorm + Math.pow(centroids.radius(list), 2)));
-      sum += cosine * (rowsBefore[list + 1] - rowsBefore[list]);
+      sum += cosine * sizes[list];
     }
     return (float) (sum / rows.count());
   }
@@ -100,37 +113,19 @@ public final class ClusteredIndex implements DenseIndex {
     return ownCosine;
   }
 
-  private boolean compareLengths() {
-    double sum = 0;
-    double squares = 0;
-    double squaredRadii = 0;
-    for (int list = 0; list < centroids.count(); list++) {
-      double share = (double) (rowsBefore[list + 1] - rowsBefore[list]) / rows.count();
-      double length = centroids.squaredRowLength(list) - centroids.squaredRowLength(0);
-      sum += share * length;
-      squares += share * length * length;
-      squaredRadii += share * Math.pow(centroids.radius(list), 2);
-    }
-    return Math.sqrt(squares - sum * sum) > MAX_LENGTH_DEVIATION * squaredRadii;
+  /// Returns the number of lists that a typical row is in: 1 or 2.
+  public int copiesPerRow() {
+    return copies.second == null ? 1 : 2;
   }
 
-  /// Returns whether the lengths of the rows differ enough to affect their ranks.
-  boolean hasUnequalLengths() {
-    return hasUnequalLengths;
-  }
-
-  /// Returns this index with what derives from the radii, which its builder sets last.
-  ClusteredIndex withRadii() {
-    Levels levels = new Levels(centroids, parents);
+  ClusteredIndex withoutSecondCopies() {
     return new ClusteredIndex(
-        type, rows, space, levels, codes, new Order(rowIds, positions), literal);
+        this, new Copies(copies.first, copies.positions, /* second= */ null), literal);
   }
 
   /// Returns these codes as the companion of `other`, an index of the same vectors and metric.
   public ClusteredIndex withLiteral(DenseIndex other) {
-    Levels levels = new Levels(centroids, parents);
-    return new ClusteredIndex(
-        other.type(), rows, space, levels, codes, new Order(rowIds, positions), other);
+    return new ClusteredIndex(this, copies, other);
   }
 
   @Override
@@ -176,38 +171,41 @@ public final class ClusteredIndex implements DenseIndex {
     return centroids;
   }
 
-  Centroids parents() {
-    return parents;
+  CentroidCodes centroidCodes() {
+    return centroidCodes;
   }
 
-  /// Returns the number of rows in the lists before each one, followed by their total. The caller
-  /// must not modify it.
-  int[] rowsBefore() {
-    return rowsBefore;
+  /// Returns the number of first copies in each list. The caller must not modify it.
+  int[] sizes() {
+    return sizes;
   }
 
-  PagedMemory codes() {
-    return codes;
+  /// Returns the [tight][Centroids#isTight] lists. The caller must not modify them.
+  int[] tightLists() {
+    return tightLists;
   }
 
-  /// Returns the row at each position.
-  IntArray rowIds() {
-    return rowIds;
+  CodeLists firstCopies() {
+    return copies.first;
   }
 
-  /// Returns the position of each row. Only searches with a selective filter read it.
+  @Nullable CodeLists secondCopies() {
+    return copies.second;
+  }
+
+  /// Returns the position of each row's first copy. Only searches with a selective filter read it.
   IntArray positions() {
-    return positions;
+    return copies.positions;
   }
 
   @Override
   public long sizeBytes() {
     return centroids.sizeBytes()
-        + parents.sizeBytes()
-        + (long) Integer.BYTES * rowsBefore.length
-        + codes.unverified().byteSize()
-        + rowIds.memory().byteSize()
-        + positions.memory().byteSize()
+        + centroidCodes.sizeBytes()
+        + (long) Integer.BYTES * (sizes.length + tightLists.length)
+        + copies.first.sizeBytes()
+        + copies.positions.memory().byteSize()
+        + (copies.second == null ? 0 : copies.second.sizeBytes())
         + exhaustive().sizeBytes()
         + (literal == null ? 0 : literal.sizeBytes());
   }

@@ -6,6 +6,7 @@ import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
+import io.elanus.engine.index.vector.dense.ExactScan;
 import io.elanus.engine.index.vector.dense.KMeans;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.ivf.IvfIndex;
@@ -17,9 +18,11 @@ import io.elanus.engine.index.vector.util.ParallelRows;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/// Builds a [ClusteredIndex]. After the training it makes two sequential passes over the vectors:
-/// one assigns them to lists, and one encodes them.
+/// Builds a [ClusteredIndex]. After the training, which assigns every row to a list, a large
+/// segment gets a [better assignment][ListAssigner] with second copies, which it keeps if they pass
+/// a [trial][SecondCopyTrial]. The assignments and the encoding read the vectors sequentially.
 final class ClusteredIndexBuilder {
   private static final int GROUP = RaBitQKernels.GROUP;
 
@@ -70,12 +73,40 @@ final class ClusteredIndexBuilder {
     for (int list = 0; list < clustering.count(); list++) {
       centroids.setPoint(list, trim(clustering.centroids().apply(list)), encoder);
     }
-    Centroids parents = Centroids.allocate(clustering.parents().length, space.dim(), context);
+    IntArray firstLists = clustering.lists();
+    IntArray secondLists = null;
+    // A smaller segment is scanned whole, unless it is searched together with others.
+    if (rows.count() > ExactScan.MAX_CHEAP_CODES && !context.isShortLived()) {
+      secondLists = IntArray.allocate(temporary, rows.count());
+      new ListAssigner(rows, space, centroids, lengthsOf(clustering))
+          .assign(firstLists, secondLists, context);
+    }
+    Layout first = layOut(firstLists, centroids.count(), context.workspace());
+    Layout second = secondLists == null ? null : layOut(secondLists, centroids.count(), temporary);
+    encode(centroids, first, second, temporary);
     ClusteredIndex index =
-        layOut(new ClusteredIndex.Levels(centroids, parents), clustering.lists(), encoder);
-    encode(index, clustering.lists(), temporary);
-    describeParents(index, clustering, encoder);
-    return index.withRadii();
+        new ClusteredIndex(
+            params.type(),
+            rows,
+            space,
+            centroids,
+            new ClusteredIndex.Copies(
+                first.copies, first.positions, second == null ? null : second.copies));
+    return second == null || SecondCopyTrial.pays(index, firstLists, second.lists, context)
+        ? index
+        : index.withoutSecondCopies();
+  }
+
+  /// Returns the mean length of each list's points if the training has used it, and otherwise null.
+  private float @Nullable [] lengthsOf(Clustering clustering) {
+    if (rows.metric() != MetricType.IP) {
+      return null;
+    }
+    float[] lengths = new float[clustering.count()];
+    for (int list = 0; list < lengths.length; list++) {
+      lengths[list] = clustering.centroids().apply(list)[space.dim()];
+    }
+    return lengths;
   }
 
   /// Trains `nlist` lists, or else lists of [#ROWS_PER_LIST] rows. A small segment gets more, up to
@@ -106,7 +137,7 @@ final class ClusteredIndexBuilder {
     for (int i = 0; i < rows.outliers().count(); i++) {
       lists.set(rows.outliers().rowAt(i), ClusteredIndex.NONE);
     }
-    return new Clustering(points.length, list -> points[list], lists, new float[0][], new int[0]);
+    return new Clustering(points.length, list -> points[list], lists);
   }
 
   /// Under IP the hits are long rows. One that is far from all centroids would join a list of short
@@ -131,42 +162,23 @@ final class ClusteredIndexBuilder {
     return Arrays.copyOf(point, space.dim());
   }
 
-  /// In the radius of a parent all children count equally, so that it covers small, distant ones.
-  private void describeParents(ClusteredIndex index, Clustering clustering, RaBitQEncoder encoder) {
-    Centroids parents = index.parents();
-    float[] child = new float[space.dim()];
-    for (int parent = 0; parent < parents.count(); parent++) {
-      float[] point = trim(clustering.parents()[parent]);
-      int count = clustering.childCounts()[parent];
-      parents.setPoint(parent, point, encoder);
-      parents.setEndGroup(parent, parents.firstGroup(parent) + count);
-      double sum = 0;
-      for (int list = parents.firstGroup(parent); list < parents.endGroup(parent); list++) {
-        index.centroids().copyPoint(list, child);
-        sum += Math.pow(index.centroids().radius(list), 2);
-        for (int i = 0; i < child.length; i++) {
-          sum += (double) (child[i] - point[i]) * (child[i] - point[i]);
-        }
-      }
-      parents.setRadius(parent, (float) Math.sqrt(sum / Math.max(1, count)));
-    }
-  }
+  /// One copy of the rows, with the list and the position of each row, or [ClusteredIndex#NONE].
+  private record Layout(CodeLists copies, IntArray lists, IntArray positions) {}
 
-  /// Gives each row a position, with a counting sort by list. Each list starts with a new group.
-  private ClusteredIndex layOut(
-      ClusteredIndex.Levels levels, IntArray lists, RaBitQEncoder encoder) {
-    Centroids centroids = levels.lists();
-    int[] next = sizesOf(lists, centroids.count());
-    int groups = 0;
-    for (int list = 0; list < next.length; list++) {
-      int size = next[list];
-      next[list] = groups * GROUP;
-      groups += Math.ceilDiv(size, GROUP);
-      centroids.setEndGroup(list, groups);
+  /// Gives each row a position, with a counting sort by list.
+  ///
+  /// @param workspace holds the positions
+  private Layout layOut(IntArray lists, int listCount, Workspace workspace) {
+    int[] next = sizesOf(lists, listCount);
+    int[] firstGroups = new int[listCount + 1];
+    for (int list = 0; list < listCount; list++) {
+      firstGroups[list + 1] = firstGroups[list] + Math.ceilDiv(next[list], GROUP);
+      next[list] = firstGroups[list] * GROUP;
     }
+    int groups = firstGroups[listCount];
     MemorySegment codes = context.allocate((long) groups * space.groupBytes());
     IntArray rowIds = IntArray.allocate(context.workspace(), groups * GROUP);
-    IntArray positions = IntArray.allocate(context.workspace(), rows.count());
+    IntArray positions = IntArray.allocate(workspace, rows.count());
     for (int row = 0; row < rows.count(); row++) {
       int list = lists.get(row);
       if (list == ClusteredIndex.NONE) {
@@ -176,20 +188,20 @@ final class ClusteredIndexBuilder {
         rowIds.set(next[list]++, row);
       }
     }
+    RaBitQEncoder encoder = new RaBitQEncoder(space, rows);
     for (int end : next) {
       for (int position = end; position % GROUP != 0; position++) {
         rowIds.set(position, ClusteredIndex.NONE);
         encoder.encodeEmpty(codes, position);
       }
     }
-    return new ClusteredIndex(
-        params.type(),
-        rows,
-        space,
-        levels,
-        PagedMemory.of(codes),
-        new ClusteredIndex.Order(rowIds, positions),
-        /* literal= */ null);
+    CodeLists copies =
+        new CodeLists(
+            firstGroups,
+            space.groupBytes(),
+            PagedMemory.of(codes),
+            PagedMemory.of(rowIds.memory()));
+    return new Layout(copies, lists, positions);
   }
 
   private static int[] sizesOf(IntArray lists, int count) {
@@ -202,9 +214,9 @@ final class ClusteredIndexBuilder {
     return sizes;
   }
 
-  /// Writes the codes and the radius of each list.
-  private void encode(ClusteredIndex index, IntArray lists, Workspace temporary) {
-    MemorySegment codes = index.codes().unverified();
+  /// Writes the codes of both copies, and completes the table of the centroids.
+  private void encode(
+      Centroids centroids, Layout first, @Nullable Layout second, Workspace temporary) {
     // Float bits, kept per row so that the threads share no sums.
     IntArray squaredDistances = IntArray.allocate(temporary, rows.count());
     ParallelRows.run(
@@ -212,27 +224,51 @@ final class ClusteredIndexBuilder {
         rows.count(),
         context,
         () -> {
-          RaBitQEncoder encoder = new RaBitQEncoder(space, rows);
-          float[] centroid = new float[space.dim()];
+          RowEncoder encoder = new RowEncoder(centroids);
           return row -> {
-            int position = index.positions().get(row);
-            if (position != ClusteredIndex.NONE) {
-              index.centroids().copyPoint(lists.get(row), centroid);
-              float squared = encoder.encode(row, centroid, codes, position);
-              squaredDistances.set(row, Float.floatToRawIntBits(squared));
+            if (first.lists.get(row) != ClusteredIndex.NONE) {
+              encoder.read(row);
+              squaredDistances.set(row, Float.floatToRawIntBits(encoder.encode(row, first)));
+              if (second != null && second.lists.get(row) != ClusteredIndex.NONE) {
+                encoder.encode(row, second);
+              }
             }
           };
         });
-    int[] rowsBefore = index.rowsBefore();
-    double[] sums = new double[index.centroids().count()];
+    double[] sums = new double[centroids.count()];
     for (int row = 0; row < rows.count(); row++) {
-      if (lists.get(row) != ClusteredIndex.NONE) {
-        sums[lists.get(row)] += Float.intBitsToFloat(squaredDistances.get(row));
+      if (first.lists.get(row) != ClusteredIndex.NONE) {
+        sums[first.lists.get(row)] += Float.intBitsToFloat(squaredDistances.get(row));
       }
     }
     for (int list = 0; list < sums.length; list++) {
-      double mean = sums[list] / Math.max(1, rowsBefore[list + 1] - rowsBefore[list]);
-      index.centroids().setRadius(list, (float) Math.sqrt(mean));
+      double mean = sums[list] / Math.max(1, first.copies.sizeOf(list));
+      centroids.setRadius(list, (float) Math.sqrt(mean));
+      centroids.setEndGroup(list, first.copies.endGroup(list));
+    }
+  }
+
+  /// Encodes rows on one thread.
+  private final class RowEncoder {
+    private final Centroids centroids;
+    private final RaBitQEncoder encoder = new RaBitQEncoder(space, rows);
+    private final float[] point = new float[space.dim()];
+    private final float[] centroid = new float[space.dim()];
+
+    RowEncoder(Centroids centroids) {
+      this.centroids = centroids;
+    }
+
+    void read(int row) {
+      encoder.readPoint(row, point);
+    }
+
+    /// Writes a copy of the row that was read last, and returns its squared distance to its
+    /// centroid.
+    float encode(int row, Layout layout) {
+      centroids.copyPoint(layout.lists.get(row), centroid);
+      return encoder.encode(
+          point, centroid, layout.copies.codes().unverified(), layout.positions.get(row));
     }
   }
 }

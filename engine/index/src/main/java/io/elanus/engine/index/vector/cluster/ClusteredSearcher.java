@@ -9,10 +9,8 @@ import io.elanus.engine.index.vector.dense.ExactScan;
 import io.elanus.engine.index.vector.dense.QueryBatch;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.ivf.IvfIndex;
-import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.rabitq.RaBitQQuery;
 import io.elanus.engine.index.vector.util.ScratchPool;
-import java.lang.foreign.MemorySegment;
 import java.lang.ref.Reference;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -21,7 +19,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Searches the [ClusteredIndex]es of several segments as if they were one: their lists are probed
-/// from one queue, and their candidates compete for one result and are rescored together.
+/// in one [order][ListRanking] until one [rule][StopRule] ends the search, and their candidates
+/// compete for one result and are rescored together.
 ///
 /// The rows of the indexes are numbered consecutively. Hits carry these *ids*, which [#partOf] and
 /// [#firstId] resolve.
@@ -53,35 +52,22 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// of this width fails for one row in fifty million.
   private static final float THOROUGH_MARGIN = 5.5f;
 
-  /// Offset pages up to this one probe the same lists, and so do those up to its square.
-  private static final int STABLE_PAGES = 20;
-
   /// Bounds the sample that pages share.
   private static final int MAX_TRACKED = 1 << 16;
 
-  /// The order of the first few lists says too little to extrapolate from.
-  private static final int MIN_LISTS = 16;
+  /// A scan of all lists starts with this many of the best, which raise the floor for the others.
+  static final int LEADING_LISTS = 16;
 
-  /// The lists in the first batch of requests to a remote store.
+  /// The lists in the first batch of reads. Each further batch doubles their number.
   private static final int MIN_FETCHED_LISTS = 64;
 
-  /// A search scores at least this many children of parents, and this many per list that it may
-  /// probe next.
-  private static final int MIN_SCORED_LISTS = 1024;
-
-  private static final int SCORED_PER_PROBED = 24;
+  /// A scan reads this many lists ahead, so that a small cache does not evict them before their
+  /// turn.
+  private static final int SCAN_BATCH_LISTS = 1024;
 
   /// The resemblance that a query needs for the lists to guide it grows with this power of the
   /// effort.
   private static final double STRICTNESS_EXPONENT = 1 / 16.0;
-
-  /// If the lengths of the rows differ, the hits are the longest ones under IP and the shortest
-  /// ones under L2. Their tail is heavier than that of a sample.
-  private static final float UNEQUAL_LENGTHS_EFFORT = 1.6f;
-
-  /// The tail overrates the distant lists less, the more hits there are. The effort therefore grows
-  /// with this power of the hits beyond ten, up to a hundred.
-  private static final float HITS_EXPONENT = 0.2f;
 
   /// The effort of a search that scans all codes.
   private static final float MAX_EFFORT = 1024;
@@ -97,34 +83,38 @@ public final class ClusteredSearcher implements AutoCloseable {
   private final ListScanner[] scanners;
   private final int[] firstIds;
 
-  /// The number of the first list of each scanner among the lists of all.
+  /// The id of the first list of each scanner, followed by the number of ids.
   private final int[] firstLists;
 
+  private final int listCount;
   private final long reservedBytes;
   private final boolean acceptsFew;
   private final boolean isSelective;
   private final boolean isSmall;
   private boolean hasFetchedAll;
 
-  /// The parents in the order of their expansion, and the number of lists that they have added.
-  private int[] parentOrder = {};
+  // The state of the current query.
+  private float margin;
+  private boolean usesSecondCopies;
 
-  private int scoredChildren;
+  /// The numbers of the best lists that have been probed, and whose reads have been started.
+  private int probed;
+
+  private int prefetched;
 
   /// An index and its accepted rows, or null for all.
   public record Part(ClusteredIndex index, @Nullable RowSet filter) {}
 
   private static final class Scratch {
     final Candidates candidates = new Candidates();
-    final ProbeCutoff cutoff = new ProbeCutoff();
-    final ListQueue lists = new ListQueue();
-    final ListQueue parents = new ListQueue();
+    final StopRule stop = new StopRule();
+    final ListRanking ranking = new ListRanking();
+    final ListScanner.Buffers buffers = new ListScanner.Buffers();
     final List<RaBitQQuery> queries = new ArrayList<>();
-    MemorySegment point = MemorySegment.NULL;
 
     long sizeBytes() {
       long bytes =
-          candidates.sizeBytes() + cutoff.sizeBytes() + lists.sizeBytes() + parents.sizeBytes();
+          candidates.sizeBytes() + stop.sizeBytes() + ranking.sizeBytes() + buffers.sizeBytes();
       for (RaBitQQuery query : queries) {
         bytes += query.sizeBytes();
       }
@@ -138,15 +128,12 @@ public final class ClusteredSearcher implements AutoCloseable {
     scanners = new ListScanner[parts.size()];
     firstIds = new int[parts.size() + 1];
     firstLists = new int[parts.size() + 1];
-    long pointBytes = (long) Float.BYTES * parts.getFirst().index().space().dim();
-    if (scratch.point.byteSize() < pointBytes) {
-      scratch.point = NativeMemory.allocate(pointBytes);
-    }
     long accepted = 0;
     for (Part part : parts) {
       accepted += part.filter() == null ? part.index().rows() : part.filter().cardinality();
     }
     acceptsFew = accepted <= MAX_FEW_ROWS;
+    int lists = 0;
     List<VectorRows> rows = new ArrayList<>(parts.size());
     for (int i = 0; i < scanners.length; i++) {
       WorkScope.checkCancelled();
@@ -160,12 +147,16 @@ public final class ClusteredSearcher implements AutoCloseable {
               firstIds[i],
               firstLists[i],
               scratch.queries.get(i),
-              scratch.point,
+              scratch.buffers,
               acceptsFew);
       firstIds[i + 1] = Math.addExact(firstIds[i], index.rows());
-      firstLists[i + 1] = firstLists[i] + index.centroids().count();
+      firstLists[i + 1] = firstLists[i] + index.centroidCodes().paddedCount();
+      lists += index.centroids().count();
       rows.add(index.vectorRows());
     }
+    listCount = lists;
+    scratch.buffers.ensureCapacity(
+        parts.getFirst().index().space().dim(), firstLists[scanners.length]);
     isSelective = acceptsFew && accepted < firstIds[scanners.length];
     isSmall = acceptsFew || firstIds[scanners.length] <= MAX_SMALL_ROWS;
     scratch.candidates.setParts(rows, firstIds);
@@ -214,7 +205,10 @@ public final class ClusteredSearcher implements AutoCloseable {
         probe(k, params);
       }
       // The rank of a tight list says too little about its rows.
-      probeInReach(scratch.lists.waitingTight(), RaBitQQuery.SAFE_MARGIN);
+      for (ListScanner scanner : scanners) {
+        scanFirstCopies(
+            scanner.keepInReach(scanner.scoreRemainingTight(), scratch.candidates.floor()));
+      }
       scratch.candidates.rescoreAll();
     } finally {
       Reference.reachabilityFence(this);
@@ -235,111 +229,117 @@ public final class ClusteredSearcher implements AutoCloseable {
   }
 
   private void start(QueryBatch query) {
-    scratch.lists.clear();
-    scratch.parents.clear();
     for (ListScanner scanner : scanners) {
       WorkScope.checkCancelled();
-      scanner.start(query, scratch.candidates, scratch.parents, scratch.lists);
+      scanner.start(query, scratch.candidates);
     }
-    parentOrder = scratch.parents.peek(scratch.parents.size());
-    scoredChildren = 0;
+    scratch.ranking.start(scanners, firstLists[scanners.length]);
+    probed = 0;
+    prefetched = 0;
   }
 
   private ListScanner scannerOf(int listId) {
     return scanners[Candidates.partOf(firstLists, listId)];
   }
 
-  /// Returns the entries of the next `count` lists, or of all that remain.
-  private int[] nextLists(int count) {
-    expandFor(count);
-    return scratch.lists.peek(count);
-  }
-
-  /// Scores enough lists that the next `count` are probably among them.
-  private void expandFor(int count) {
-    ListQueue lists = scratch.lists;
-    ListQueue parents = scratch.parents;
-    long wanted = Math.max(MIN_SCORED_LISTS, SCORED_PER_PROBED * ((long) lists.taken() + count));
-    while (scoredChildren < wanted && parents.taken() < parents.size()) {
-      WorkScope.checkCancelled();
-      int parent = parentOrder[parents.taken()];
-      parents.take(parent);
-      scoredChildren -= lists.size();
-      scannerOf(parents.id(parent)).expand(parents.id(parent), lists);
-      scoredChildren += lists.size();
-    }
-  }
-
-  /// Scans the list `entries[next]`. If it is remote, fetches it together with the following ones.
-  private void scan(int[] entries, int next, float margin) {
+  /// Scans the best list that has not been probed, and returns its id, or -1 if there is none.
+  private int probeNext() {
     WorkScope.checkCancelled();
-    ListQueue lists = scratch.lists;
-    int entry = entries[next];
-    ListScanner scanner = scannerOf(lists.id(entry));
-    if (scanner.needsFetch(lists.id(entry))) {
-      prefetch(Arrays.stream(entries, next, entries.length));
+    int id = scratch.ranking.listAt(probed);
+    if (id < 0) {
+      return id;
     }
-    lists.take(entry);
-    scratch.cutoff.startList(lists, entry);
-    scanner.scan(lists.id(entry), lists.dot(entry), margin, scratch.candidates, scratch.cutoff);
+    ListScanner scanner = scannerOf(id);
+    boolean needsFetch = scanner.needsFetch(id, usesSecondCopies);
+    if (needsFetch || (probed >= prefetched && scanner.isCold())) {
+      prefetchNext(needsFetch);
+    }
+    probed++;
+    scratch.stop.startList(usesSecondCopies && scanner.usesSecondCopies() ? 2 : 1);
+    scanner.scan(id, margin, usesSecondCopies, scratch.candidates, scratch.stop);
+    return id;
   }
 
-  /// Once the probed lists have cost as much as all codes would in large requests, fetches all.
-  private void prefetch(IntStream entries) {
-    ListQueue lists = scratch.lists;
-    long codeBytes = parts.stream().mapToLong(p -> p.index().codes().unverified().byteSize()).sum();
+  /// Starts reading the next batch of lists. Once the requests to a remote store have cost as much
+  /// as all codes would in large requests, fetches all.
+  private void prefetchNext(boolean isRemote) {
+    long codeBytes = 0;
+    for (Part part : parts) {
+      codeBytes += part.index().firstCopies().codes().unverified().byteSize();
+    }
     // Only once, because a small cache may evict the lists before they are scanned.
     boolean fetchesAll =
-        !hasFetchedAll
-            && lists.taken() >= MIN_FETCHED_LISTS
-            && (long) lists.taken() * REQUEST_COST_BYTES >= codeBytes;
+        isRemote
+            && !hasFetchedAll
+            && probed >= MIN_FETCHED_LISTS
+            && (long) probed * REQUEST_COST_BYTES >= codeBytes;
     hasFetchedAll |= fetchesAll;
-    int[] ids = (fetchesAll ? waitingLists() : entries).map(lists::id).sorted().toArray();
+    prefetched = fetchesAll ? listCount : Math.max(MIN_FETCHED_LISTS, 2 * probed);
+    int[] ids =
+        IntStream.range(probed, prefetched)
+            .map(scratch.ranking::listAt)
+            .takeWhile(id -> id >= 0)
+            .sorted()
+            .toArray();
     for (ListScanner scanner : scanners) {
-      scanner.prefetch(ids);
+      scanner.prefetch(ids, usesSecondCopies);
     }
   }
 
-  private IntStream waitingLists() {
-    return IntStream.range(0, scratch.lists.size()).filter(entry -> !scratch.lists.isTaken(entry));
+  /// Scans the first copies in the lists with these ids, which are in ascending order, and so in
+  /// the order of their memory.
+  private void scanFirstCopies(int[] ids) {
+    scratch.stop.disable();
+    for (int i = 0; i < ids.length; i++) {
+      WorkScope.checkCancelled();
+      ListScanner scanner = scannerOf(ids[i]);
+      if ((i % SCAN_BATCH_LISTS == 0 && scanner.isCold())
+          || scanner.needsFetch(ids[i], /* withSecondCopies= */ false)) {
+        int[] batch = Arrays.copyOfRange(ids, i, Math.min(ids.length, i + SCAN_BATCH_LISTS));
+        for (ListScanner each : scanners) {
+          each.prefetch(batch, /* withSecondCopies= */ false);
+        }
+      }
+      scanner.scan(ids[i], margin, /* withSecondCopies= */ false, scratch.candidates, scratch.stop);
+    }
+  }
+
+  /// Scans the first copies in all lists that have not been probed.
+  private void scanRemaining() {
+    scanFirstCopies(
+        Arrays.stream(scanners)
+            .flatMapToInt(each -> IntStream.of(each.scoreRemaining()))
+            .toArray());
   }
 
   /// Probes lists by the rules of [IvfIndex]. They hardly depend on `k`, and the margin is safe, so
   /// that a result is a prefix of a longer one.
   private void probeFixed(int k, SearchParams params) {
-    ListQueue lists = scratch.lists;
+    margin = RaBitQQuery.SAFE_MARGIN;
+    usesSecondCopies = false;
     long wanted =
         (long) parts.size() * (params.nprobe() > 0 ? params.nprobe() : IvfIndex.DEFAULT_NPROBE);
     int missingRows = IvfIndex.minProbedRows(k);
-    scratch.cutoff.reset(k, scratch.candidates.floor());
+    scratch.stop.reset(k, scratch.candidates.floor(), /* effort= */ 1, listCount);
     if (!params.isRange()) {
-      scratch.cutoff.disable();
+      scratch.stop.disable();
     }
-    while (wanted > 0 || missingRows > 0 || isSelective) {
-      int[] next =
-          nextLists(Math.clamp(wanted, Math.max(MIN_LISTS, lists.taken()), Integer.MAX_VALUE));
-      if (next.length == 0) {
+    while (probed < wanted || missingRows > 0 || isSelective) {
+      int id = probeNext();
+      if (id < 0) {
         return;
       }
-      for (int i = 0; i < next.length && (wanted-- > 0 || missingRows > 0 || isSelective); i++) {
-        scan(next, i, RaBitQQuery.SAFE_MARGIN);
-        int id = lists.id(next[i]);
-        missingRows -= missingRows > 0 ? scannerOf(id).acceptedRows(id) : 0;
-      }
+      missingRows -= missingRows > 0 ? scannerOf(id).acceptedRows(id) : 0;
     }
     if (params.isRange()) {
-      probeUntilCutoff(RaBitQQuery.SAFE_MARGIN);
+      probeUntilStop(/* minLists= */ 0);
     }
   }
 
   /// Returns the number of hits whose recall decides when a search ends. Neighboring offset pages
   /// get the same number, so that they probe the same lists and do not repeat each other's hits.
-  private static int trackedHits(int k, int pageSize) {
-    long tracked = pageSize == 0 ? k : (long) pageSize * STABLE_PAGES;
-    while (tracked < k) {
-      tracked *= STABLE_PAGES;
-    }
-    return (int) Math.min(tracked, Math.max(k, MAX_TRACKED));
+  private static int trackedHits(int k, SearchParams params) {
+    return (int) Math.min(params.depthOf(k), Math.max(k, MAX_TRACKED));
   }
 
   /// Returns the effort of a search: that of its target, but at least the ratio of `ef` to the
@@ -360,24 +360,23 @@ public final class ClusteredSearcher implements AutoCloseable {
     for (Part part : parts) {
       requested += part.index().requestedLists(params);
     }
-    float effort = requested == firstLists[scanners.length] ? MAX_EFFORT : effort(k, params);
+    float effort = requested == listCount ? MAX_EFFORT : effort(k, params);
     boolean scansAll =
         acceptsFew || firstIds[scanners.length] <= MAX_SCANNED_ROWS || effort == MAX_EFFORT;
-    boolean requestsMost = 2L * requested >= firstLists[scanners.length];
-    float margin = scansAll && requestsMost ? THOROUGH_MARGIN : margin(k, params, effort);
-    int tracked = trackedHits(k, params.pageSize());
-    scratch.cutoff.reset(tracked, scratch.candidates.floor());
-    scratch.cutoff.setEffort(effort * tailEffort(tracked));
+    boolean requestsMost = 2L * requested >= listCount;
+    margin = scansAll && requestsMost ? THOROUGH_MARGIN : margin(k, params, effort);
+    usesSecondCopies = !scansAll;
     if (scansAll) {
-      scratch.cutoff.disable();
-    }
-    int[] first = nextLists(Math.max(MIN_FETCHED_LISTS, requested));
-    for (int i = 0; i < Math.min(Math.max(MIN_LISTS, requested), first.length); i++) {
-      scan(first, i, margin);
-    }
-    probeUntilCutoff(margin);
-    if (!scansAll && (probeUnguidedParts(effort, margin) || !hasUnprobedLists())) {
-      WorkScope.countUnguidedQuery();
+      scratch.stop.disable();
+      for (int i = 0; i < LEADING_LISTS; i++) {
+        probeNext();
+      }
+      scanRemaining();
+    } else {
+      scratch.stop.reset(trackedHits(k, params), scratch.candidates.floor(), effort, listCount);
+      if (!probeUntilStop(requested) || scanUnguidedParts(effort)) {
+        WorkScope.countUnguidedQuery();
+      }
     }
   }
 
@@ -392,87 +391,59 @@ public final class ClusteredSearcher implements AutoCloseable {
     return Math.clamp(wanted, isSmall ? SMALL_MARGIN : 1, RaBitQQuery.SAFE_MARGIN);
   }
 
-  private boolean hasUnprobedLists() {
-    return scratch.lists.taken() < scratch.lists.size()
-        || scratch.parents.taken() < scratch.parents.size();
-  }
-
-  /// Returns the factor that makes up for the known errors of the tail that [ProbeCutoff] fits.
-  private float tailEffort(int hits) {
-    float effort = (float) Math.pow(Math.clamp(hits / 10f, 1, 10), HITS_EXPONENT);
-    for (Part part : parts) {
-      if (part.index().hasUnequalLengths()) {
-        return effort * UNEQUAL_LENGTHS_EFFORT;
-      }
-    }
-    return effort;
-  }
-
   /// Scans the rest of each part whose centroids the query does not resemble. If its rows cluster
   /// by something that the query lacks, its hits can be in any list, and the rows that the search
   /// has seen give no sign of them. The centroids of other parts are no evidence about this one.
   ///
   /// @return whether such parts hold most of the rows
-  private boolean probeUnguidedParts(float effort, float margin) {
+  private boolean scanUnguidedParts(float effort) {
     double strictness = Math.pow(effort, STRICTNESS_EXPONENT);
     int unguidedRows = 0;
-    ListQueue lists = scratch.lists;
-    ListQueue parents = scratch.parents;
-    scratch.cutoff.disable();
     for (ListScanner scanner : scanners) {
-      // The parts share the budget for centroids, so the best one may not have been scored yet.
-      for (int i = 0; i < parentOrder.length && !scanner.isGuided(strictness); i++) {
-        if (!parents.isTaken(parentOrder[i]) && scanner.owns(parents.id(parentOrder[i]))) {
-          WorkScope.checkCancelled();
-          parents.take(parentOrder[i]);
-          scanner.expand(parents.id(parentOrder[i]), lists);
-        }
+      if (scanner.isGuided(strictness)) {
+        continue;
       }
+      // The centroid with the best cosine may not have been scored yet.
+      int[] remaining = scanner.scoreRemaining();
       if (!scanner.isGuided(strictness)) {
-        probeInReach(waitingLists().filter(entry -> scanner.owns(lists.id(entry))), margin);
+        scanFirstCopies(scanner.keepInReach(remaining, scratch.candidates.floor()));
         unguidedRows += scanner.rows().count();
       }
     }
     return unguidedRows > firstIds[scanners.length] / 2;
   }
 
-  /// Probes in rounds, each of which at most doubles the lists, and ends early if it is expected to
-  /// have found enough.
-  private void probeUntilCutoff(float margin) {
-    ListQueue lists = scratch.lists;
-    while (hasUnprobedLists()) {
-      int probed = Math.max(MIN_LISTS, lists.taken());
-      expandFor(probed);
-      float excess = scratch.cutoff.reassess(lists, scratch.parents);
-      if (excess <= 0 && scratch.candidates.canFillResult()) {
-        return;
+  /// Probes lists until the [StopRule] is satisfied.
+  ///
+  /// @return false if it has scanned all rows
+  private boolean probeUntilStop(int minLists) {
+    while (true) {
+      int missing = scratch.stop.remaining();
+      if (missing <= 0 && probed >= minLists && scratch.candidates.canFillResult()) {
+        return true;
       }
-      int[] next = lists.peek(probed);
-      for (int i = 0; i < next.length && (excess > 0 || i < probed / 8); i++) {
-        excess -= lists.weight(next[i]);
-        scan(next, i, margin);
+      // The first copies of all other lists may be fewer codes than the rule asks for.
+      if ((probed >= LEADING_LISTS && missing >= listCount - probed) || probeNext() < 0) {
+        scanRemaining();
+        return false;
       }
     }
   }
 
-  /// Probes those of the waiting `entries` that could hold a hit, whatever their rank.
-  private void probeInReach(IntStream entries, float margin) {
-    int[] reachable = entries.filter(this::isInReach).toArray();
-    for (int i = 0; i < reachable.length; i++) {
-      if (isInReach(reachable[i])) {
-        scan(reachable, i, margin);
-      }
+  /// Returns, by list id, the number of lists that precede each one for the last query.
+  int[] ranksOfLists() {
+    int[] ranks = new int[firstLists[scanners.length]];
+    Arrays.fill(ranks, listCount);
+    for (int rank = 0; scratch.ranking.listAt(rank) >= 0; rank++) {
+      ranks[scratch.ranking.listAt(rank)] = rank;
     }
-  }
-
-  private boolean isInReach(int entry) {
-    int id = scratch.lists.id(entry);
-    return scannerOf(id).isInReach(id, scratch.lists.dot(entry), scratch.candidates.floor());
+    return ranks;
   }
 
   @Override
   public void close() {
     scratch.candidates.clear();
+    scratch.ranking.clear();
     SCRATCH.release(scratch);
     WorkScope.release(reservedBytes);
   }

@@ -7,12 +7,4 @@ import java.util.function.IntFunction;
 ///
 /// @param centroids returns the point of a list
 /// @param lists the list of each row, or [ClusteredIndex#NONE] for an outlier
-/// @param parents the points of the parents, if there are any
-/// @param childCounts for each parent, the number of the consecutive lists that belong to it
-@SuppressWarnings("ArrayRecordComponent") // Never compared.
-record Clustering(
-    int count,
-    IntFunction<float[]> centroids,
-    IntArray lists,
-    float[][] parents,
-    int[] childCounts) {}
+record Clustering(int count, IntFunction<float[]> centroids, IntArray lists) {}

@@ -12,13 +12,14 @@ import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 
-/// Implements [CodeBounds] with the lists of a [ClusteredIndex].
+/// Implements [CodeBounds] with the first copies of a [ClusteredIndex].
 final class ListBounds implements CodeBounds {
   private static final int GROUP = RaBitQKernels.GROUP;
   private static final int SAMPLE_CODES = 128;
 
   private final ClusteredIndex index;
   private final Centroids centroids;
+  private final CodeLists copies;
   private final RaBitQQuery query = new RaBitQQuery();
   private final float[] bounds = new float[GROUP];
   private final MemorySegment point;
@@ -31,6 +32,7 @@ final class ListBounds implements CodeBounds {
   ListBounds(ClusteredIndex index) {
     this.index = index;
     centroids = index.centroids();
+    copies = index.firstCopies();
     WorkScope.reserve(16L * (centroids.count() + index.space().dim()));
     centroid = new float[index.space().dim()];
     point = NativeMemory.allocate((long) Float.BYTES * centroid.length);
@@ -44,7 +46,7 @@ final class ListBounds implements CodeBounds {
         || !Float.isFinite(query.length())) {
       return false;
     }
-    index.codes().prefetch(1, _ -> 0, _ -> index.codes().unverified().byteSize());
+    copies.codes().prefetch(1, _ -> 0, _ -> copies.codes().unverified().byteSize());
     query.copyPoint(point);
     centroids.dots(point, lists, lists.length, dots);
     return true;
@@ -66,8 +68,8 @@ final class ListBounds implements CodeBounds {
     float[] sample = new float[SAMPLE_CODES];
     int list = 0;
     for (int i = 0; i < sample.length; i++) {
-      int group = (int) ((long) centroids.endGroup(lists.length - 1) * i / sample.length);
-      while (centroids.endGroup(list) <= group) {
+      int group = (int) ((long) copies.groups() * i / sample.length);
+      while (copies.endGroup(list) <= group) {
         list++;
       }
       setAnchor(list, margin);
@@ -113,8 +115,8 @@ final class ListBounds implements CodeBounds {
   /// Loads the groups `[first, end)`, and returns the address of the first.
   private long load(int first, int end) {
     long groupBytes = index.space().groupBytes();
-    index.codes().load(first * groupBytes, (end - first) * groupBytes);
-    return NativeMemory.addressOf(index.codes().unverified()) + first * groupBytes;
+    copies.codes().load(first * groupBytes, (end - first) * groupBytes);
+    return copies.addressOf(first);
   }
 
   private void scanList(int list, float margin, float floor, Sink sink) {
@@ -122,18 +124,16 @@ final class ListBounds implements CodeBounds {
     setAnchor(list, margin);
     // Finite, so that the infinite bound of a row that cannot be estimated exceeds it.
     float limit = Math.min(query.toEstimate(floor), Float.MAX_VALUE);
-    int first = centroids.firstGroup(list);
-    int end = centroids.endGroup(list);
+    int first = copies.firstGroup(list);
+    int end = copies.endGroup(list);
     long address = load(first, end);
-    long rowIds = NativeMemory.addressOf(index.rowIds().memory());
     int rows = index.rows();
-    for (long group = first; group < end; group++, address += index.space().groupBytes()) {
+    for (int group = first; group < end; group++, address += index.space().groupBytes()) {
       for (int lanes = query.upperBounds(address, limit, bounds, 0);
           lanes != 0;
           lanes &= lanes - 1) {
         int lane = Integer.numberOfTrailingZeros(lanes);
-        int row = NativeMemory.indexAt(rowIds + Integer.BYTES * (GROUP * group + lane), rows);
-        sink.accept(row, query.toSimilarity(bounds[lane]));
+        sink.accept(copies.rowAt(GROUP * group + lane, rows), query.toSimilarity(bounds[lane]));
       }
     }
     WorkScope.countScanned((long) GROUP * (end - first));

@@ -8,49 +8,55 @@ import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RaBitQKernels;
 import io.elanus.engine.index.vector.rabitq.RaBitQQuery;
+import io.elanus.engine.index.vector.util.LongHeap;
+import io.elanus.engine.index.vector.util.ScoredId;
 import java.lang.foreign.MemorySegment;
+import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Objects;
+import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// Ranks and scans the lists of one index under one filter, for one query at a time.
+/// Scores and scans the lists of one index under one filter, for one query at a time.
 ///
 /// Not thread-safe.
 final class ListScanner {
   private static final int GROUP = RaBitQKernels.GROUP;
 
-  /// A filter that accepts at most one in this many rows is translated to the order of the codes,
-  /// so that lists and groups without an accepted row are skipped. Other filters are checked only
-  /// for the few rows whose bounds are competitive.
+  /// A filter that accepts at most one in this many rows is translated to the order of the first
+  /// copies, so that lists and groups without an accepted row are skipped. Other filters are
+  /// checked only for the few rows whose bounds are competitive.
   private static final int SELECTIVE_RATIO = 8;
 
   /// The codes of a group take as much memory as one float32 row, and longer to process. If a
   /// filter accepts at most one in this many rows, it is therefore cheaper to score them all.
   private static final int SPARSE_RATIO = GROUP / 2;
 
-  /// Under IP, the best rows of a list exceed its centroid by about this many times the product of
-  /// the radius and the length of the query.
-  private static final float IP_OPTIMISM = 0.3f;
-
-  /// Under L2 and COSINE, this share of the squared radius counts toward a list's distance. The
-  /// centroid of a wide list lies near the middle of the data, and so closer to most queries than
-  /// its rows do.
-  private static final float RADIUS_PENALTY = 0.5f;
+  /// The distance between the estimate of a priority and its bound, in standard deviations. A
+  /// failed bound only delays a list. Margins from 0.5 to 2 gave the same recall.
+  private static final float RANKING_MARGIN = 1;
 
   /// The centroid of a smaller list resembles its rows by chance.
   private static final int MIN_TYPICAL_ROWS = 16;
 
   /// A query is like the rows if its cosine with some centroid exceeds what the best of as many
-  /// random directions reaches, and this share of [ClusteredIndex#ownCosine].
-  private static final float MIN_OWN_SHARE = 0.65f;
+  /// random directions reaches, and this share of [ClusteredIndex#ownCosine]. Of the queries that
+  /// came from the distribution of a large segment, 0.2% stayed below it. Of those that lacked the
+  /// title by which the rows clustered, two thirds did, and the [StopRule] covered the others.
+  private static final float MIN_OWN_SHARE = 0.55f;
 
   /// The number of centroids that are scored together.
   private static final int BATCH = 64;
 
   private final ClusteredIndex index;
   private final Centroids centroids;
-  private final long codes;
-  private final long rowIds;
+  private final CodeLists firstCopies;
+
+  /// Null if the index has none, or if this search does not use them.
+  private final @Nullable CodeLists secondCopies;
+
+  private final boolean isCold;
   private final @Nullable RowSet filter;
 
   /// The filter if its rows are scored without the lists, and otherwise null.
@@ -61,20 +67,59 @@ final class ListScanner {
 
   private final int firstList;
 
-  /// The accepted lanes of each group if the filter is selective.
+  /// The accepted lanes of each group of first copies if the filter is selective.
   private final int @Nullable [] acceptedLanes;
 
-  /// Like [ClusteredIndex#rowsBefore], but without the rows that a selective filter rejects.
-  private final int[] rowsBefore;
+  /// Like [ClusteredIndex#sizes], but without the rows that a selective filter rejects.
+  private final int[] sizes;
 
-  private final MemorySegment point;
-  private final int[] batch = new int[BATCH];
-  private final float[] dots = new float[BATCH];
-  private final float[] bounds = new float[GROUP];
+  private final Buffers buffers;
   private final RaBitQQuery query;
+  private final BitSet scanned = new BitSet();
+  private int batchSize;
+
+  /// False if all rows that the lists could yield have become candidates without them.
+  private boolean usesLists;
+
+  /// What the query adds to all priorities, which makes them comparable with those of other parts.
+  private float basePriority;
+
+  /// The share of the current margin that makes one standard deviation, by which the [StopRule]
+  /// gets lower estimates. Distant lists have larger errors, which would pass for a yield and
+  /// prolong searches of short vectors by a sixth. Under IP it is 0, because the hits have the
+  /// largest errors.
+  private float discount;
 
   /// The largest projection of the query's point on the direction of a scored centroid.
   private float bestProjection;
+
+  /// The memory that the scanners of a search share, and that later searches reuse.
+  static final class Buffers {
+    private final int[] batch = new int[BATCH];
+    private final float[] batchDots = new float[BATCH];
+    private final float[] bounds = new float[GROUP];
+    private MemorySegment point = MemorySegment.NULL;
+
+    /// By list id, the dot product of the points of the query and of a scored centroid.
+    private float[] dots = {};
+
+    /// Receives the results of [CodeLists#touch], so that the compiler keeps its loads.
+    @SuppressWarnings("UnusedVariable")
+    private int sink;
+
+    void ensureCapacity(int dim, int listIds) {
+      if (point.byteSize() < (long) Float.BYTES * dim) {
+        point = NativeMemory.allocate((long) Float.BYTES * dim);
+      }
+      if (dots.length < listIds) {
+        dots = new float[listIds];
+      }
+    }
+
+    long sizeBytes() {
+      return (long) Float.BYTES * dots.length;
+    }
+  }
 
   /// Creates a scanner.
   ///
@@ -85,19 +130,18 @@ final class ListScanner {
       int firstId,
       int firstList,
       RaBitQQuery query,
-      MemorySegment point,
+      Buffers buffers,
       boolean acceptsFew) {
     index = part.index();
     centroids = index.centroids();
-    codes = NativeMemory.addressOf(index.codes().unverified());
-    rowIds = NativeMemory.addressOf(index.rowIds().memory());
+    firstCopies = index.firstCopies();
     RowSet rows = part.filter();
     index.vectorRows().checkFilter(rows);
     filter = rows == null || rows.isFull() ? null : rows;
     this.firstId = firstId;
     this.firstList = firstList;
     this.query = query;
-    this.point = point;
+    this.buffers = buffers;
     // On a disk or in an object store, the codes save most reads of the vectors.
     boolean isScored =
         acceptsFew
@@ -106,14 +150,19 @@ final class ListScanner {
             && index.vectorRows().isWarm();
     scoredRows = isScored ? filter : null;
     acceptedLanes = !isScored && isSelective(index, filter) ? lanesOf(index, filter) : null;
-    rowsBefore = acceptedLanes == null ? index.rowsBefore() : countAccepted(acceptedLanes);
+    sizes = acceptedLanes == null ? index.sizes() : countAccepted(acceptedLanes);
+    // A search that waits for its vectors gains little from the second copies, and they would take
+    // memory from the first ones.
+    isCold = index.vectorRows().isCold();
+    secondCopies = isCold || acceptedLanes != null ? null : index.secondCopies();
   }
 
-  /// Returns the heap that a scanner and its query need.
+  /// Returns the heap that a scanner, its query and the ranking of its lists need.
   static long sizeBytes(ClusteredSearcher.Part part) {
     ClusteredIndex index = part.index();
-    long lanes = (long) index.rowIds().length() / GROUP + index.centroids().count();
-    return 1024 + (isSelective(index, part.filter()) ? 4 * lanes : 0) + 8L * index.space().dim();
+    long lists = index.centroidCodes().paddedCount();
+    long lanes = isSelective(index, part.filter()) ? index.firstCopies().groups() + lists : 0;
+    return 512 + 4 * lanes + ListRanking.LIST_BYTES * lists + 8L * index.space().dim();
   }
 
   private static boolean isSelective(ClusteredIndex index, @Nullable RowSet filter) {
@@ -121,7 +170,7 @@ final class ListScanner {
   }
 
   private static int[] lanesOf(ClusteredIndex index, @Nullable RowSet filter) {
-    int[] lanes = new int[index.rowIds().length() / GROUP];
+    int[] lanes = new int[index.firstCopies().groups()];
     long[] words = Objects.requireNonNull(filter).words();
     long positions = NativeMemory.addressOf(index.positions().memory());
     for (int w = 0; w < words.length; w++) {
@@ -137,109 +186,144 @@ final class ListScanner {
   }
 
   private int[] countAccepted(int[] lanes) {
-    int[] before = new int[centroids.count() + 1];
-    int accepted = 0;
-    for (int list = 0; list < centroids.count(); list++) {
-      for (int group = centroids.firstGroup(list); group < centroids.endGroup(list); group++) {
-        accepted += Integer.bitCount(lanes[group]);
+    int[] counts = new int[centroids.count()];
+    for (int list = 0; list < counts.length; list++) {
+      for (int group = firstCopies.firstGroup(list); group < firstCopies.endGroup(list); group++) {
+        counts[list] += Integer.bitCount(lanes[group]);
       }
-      before[list + 1] = accepted;
     }
-    return before;
+    return counts;
   }
 
   VectorRows rows() {
     return index.vectorRows();
   }
 
-  /// Prepares a query, and adds the rows that no list covers to `candidates`. Adds the parents to
-  /// their queue, or else all lists to theirs. Both are numbered from the index's first list.
-  void start(QueryBatch queries, Candidates candidates, ListQueue parents, ListQueue lists) {
+  /// Returns whether the list with this id belongs to this index.
+  boolean owns(int listId) {
+    return listId >= firstList && listId < firstList + centroids.count();
+  }
+
+  boolean usesSecondCopies() {
+    return secondCopies != null;
+  }
+
+  /// Prepares a query, and adds the rows that no list covers to `candidates`.
+  void start(QueryBatch queries, Candidates candidates) {
+    scanned.clear();
     bestProjection = 0;
+    usesLists =
+        scoredRows == null
+            && query.prepare(index.space(), rows(), queries.address(0), queries.factor(0));
     if (scoredRows != null) {
       candidates.scoreAll(scoredRows, firstId);
-      return;
-    }
-    if (!query.prepare(index.space(), rows(), queries.address(0), queries.factor(0))) {
+    } else if (usesLists) {
+      for (int i = 0; i < rows().outliers().count(); i++) {
+        addUnbounded(rows().outliers().rowAt(i), candidates);
+      }
+    } else {
       for (int row = 0; row < index.rows(); row++) {
         addUnbounded(row, candidates);
       }
+    }
+  }
+
+  private void addUnbounded(int row, Candidates candidates) {
+    if (filter == null || filter.contains(row)) {
+      candidates.add(firstId + row, Float.POSITIVE_INFINITY);
+    }
+  }
+
+  /// Stores an upper bound of each list's priority at its id.
+  void boundPriorities(float[] bounds) {
+    CentroidCodes codes = index.centroidCodes();
+    int end = firstList + codes.paddedCount();
+    if (!usesLists) {
+      Arrays.fill(bounds, firstList, end, Float.NEGATIVE_INFINITY);
       return;
     }
-    for (int i = 0; i < rows().outliers().count(); i++) {
-      addUnbounded(rows().outliers().rowAt(i), candidates);
-    }
-    if (index.parents().count() > 0) {
-      enqueue(/* areParents= */ true, 0, index.parents().count(), parents);
-    } else {
-      enqueue(/* areParents= */ false, 0, centroids.count(), lists);
-    }
-  }
-
-  /// Adds the children of a parent to `lists`.
-  void expand(int parentId, ListQueue lists) {
-    int parent = parentId - firstList;
-    Centroids parents = index.parents();
-    enqueue(/* areParents= */ false, parents.firstGroup(parent), parents.endGroup(parent), lists);
-  }
-
-  private void enqueue(boolean areParents, int from, int to, ListQueue queue) {
-    Centroids level = areParents ? index.parents() : centroids;
-    query.copyPoint(point);
-    int next = from;
-    while (next < to) {
-      int count = 0;
-      for (; next < to && count < BATCH; next++) {
-        batch[count] = next;
-        count += rowsOf(areParents, next) > 0 ? 1 : 0;
+    boolean isInnerProduct = rows().metric() == MetricType.IP;
+    basePriority =
+        isInnerProduct ? 2 * query.similarityTo(0, 0, 0) : -query.squaredDistanceTo(0, 0);
+    query.setAnchor(/* dot= */ 0, /* squaredNorm= */ 0, /* dotCenter= */ 0, RANKING_MARGIN);
+    codes.estimate(query.table(), basePriority, bounds, firstList);
+    if (isInnerProduct) {
+      // Each part scales the query to the length of its own rows.
+      for (int id = firstList; id < end; id++) {
+        bounds[id] = query.toSimilarity(bounds[id]);
       }
-      level.dots(point, batch, count, dots);
-      for (int i = 0; i < count; i++) {
-        int rowCount = rowsOf(areParents, batch[i]);
-        add(level, batch[i], rowCount, dots[i], queue);
-        if (!areParents) {
-          if (centroids.isTight(batch[i])) {
-            queue.markTight();
-          }
-          if (rowCount >= (acceptedLanes == null ? MIN_TYPICAL_ROWS : 1)) {
-            float norm = (float) Math.sqrt(centroids.squaredNorm(batch[i]) + Float.MIN_NORMAL);
-            if (dots[i] > bestProjection * norm) {
-              bestProjection = dots[i] / norm;
-            }
-          }
+    }
+  }
+
+  /// Adds a list to `queue` with its exact priority, at the latest in [#flush]. Ignores a list
+  /// without an accepted row.
+  void enqueue(int listId, LongHeap queue) {
+    if (sizes[listId - firstList] > 0) {
+      buffers.batch[batchSize++] = listId - firstList;
+      if (batchSize == BATCH) {
+        flush(queue);
+      }
+    }
+  }
+
+  void flush(LongHeap queue) {
+    int count = scoreBatch();
+    for (int i = 0; i < count; i++) {
+      int list = buffers.batch[i];
+      float priority = basePriority + index.centroidCodes().priority(list, buffers.batchDots[i]);
+      queue.push(ScoredId.pack(query.toSimilarity(priority), firstList + list));
+    }
+  }
+
+  /// Computes the dot products for the lists in the batch, empties it, and returns their number.
+  private int scoreBatch() {
+    int count = batchSize;
+    batchSize = 0;
+    if (count > 0) {
+      query.copyPoint(buffers.point);
+      centroids.dots(buffers.point, buffers.batch, count, buffers.batchDots);
+    }
+    for (int i = 0; i < count; i++) {
+      int list = buffers.batch[i];
+      float dot = buffers.batchDots[i];
+      buffers.dots[firstList + list] = dot;
+      if (sizes[list] >= (acceptedLanes == null ? MIN_TYPICAL_ROWS : 1)) {
+        float norm = (float) Math.sqrt(centroids.squaredNorm(list) + Float.MIN_NORMAL);
+        if (dot > bestProjection * norm) {
+          bestProjection = dot / norm;
         }
       }
     }
+    return count;
   }
 
-  private int rowsOf(boolean isParent, int number) {
-    return isParent
-        ? rowsBefore[index.parents().endGroup(number)]
-            - rowsBefore[index.parents().firstGroup(number)]
-        : rowsBefore[number + 1] - rowsBefore[number];
+  /// Returns the ids of the lists with an accepted row that have not been scanned, in ascending
+  /// order, and scores their centroids.
+  int[] scoreRemaining() {
+    return scoreRemaining(centroids.count(), list -> list);
   }
 
-  /// Adds an entry, whose values are comparable with those of other scanners.
-  private void add(Centroids level, int number, int rowCount, float dot, ListQueue queue) {
-    float squaredNorm = level.squaredNorm(number);
-    float radius = level.radius(number);
-    float mean = query.similarityTo(dot, squaredNorm, level.dotCenter(number));
-    float spread;
-    float priority;
-    if (rows().metric() == MetricType.IP) {
-      spread = query.toSimilarity(query.length() * radius);
-      mean = query.toSimilarity(mean);
-      priority = mean + IP_OPTIMISM * spread;
-    } else {
-      float squaredDistance = query.squaredDistanceTo(dot, squaredNorm);
-      spread = Math.max(radius, (float) Math.sqrt(squaredDistance)) * radius;
-      priority = -squaredDistance - RADIUS_PENALTY * radius * radius;
-      if (rows().isL2()) {
-        spread *= 2;
-        mean = priority;
+  /// Like [#scoreRemaining()], but only for the tight lists.
+  int[] scoreRemainingTight() {
+    int[] tight = index.tightLists();
+    return scoreRemaining(tight.length, i -> tight[i]);
+  }
+
+  private int[] scoreRemaining(int lists, IntUnaryOperator listAt) {
+    int[] ids = new int[usesLists ? lists : 0];
+    int count = 0;
+    for (int i = 0; i < ids.length; i++) {
+      int list = listAt.applyAsInt(i);
+      if (sizes[list] > 0 && !scanned.get(list)) {
+        ids[count++] = firstList + list;
+        buffers.batch[batchSize++] = list;
+        if (batchSize == BATCH) {
+          scoreBatch();
+        }
       }
     }
-    queue.add(firstList + number, rowCount, dot, mean, spread + Float.MIN_NORMAL, priority);
+    scoreBatch();
+    return Arrays.copyOf(ids, count);
   }
 
   /// Returns whether the query resembles one of the scored centroids as the rows do.
@@ -251,113 +335,132 @@ final class ListScanner {
     return bestProjection >= minCosine * Math.sqrt(query.squaredDistanceTo(0, 0));
   }
 
-  /// Returns whether the list or the parent with this id belongs to this index.
-  boolean owns(int id) {
-    return id >= firstList && id < firstList + centroids.count();
+  /// Returns those of the scored lists in which a row within twice the radius could reach
+  /// `similarity`.
+  int[] keepInReach(int[] listIds, float similarity) {
+    return listIds.length == 0
+        ? listIds
+        : IntStream.of(listIds).filter(id -> isInReach(id, similarity)).toArray();
   }
 
-  private void addUnbounded(int row, Candidates candidates) {
-    if (filter == null || filter.contains(row)) {
-      candidates.add(firstId + row, Float.POSITIVE_INFINITY);
-    }
-  }
-
-  /// Returns whether a row within twice the radius of a list could reach `similarity`.
-  boolean isInReach(int listId, float dot, float similarity) {
+  private boolean isInReach(int listId, float similarity) {
     int list = listId - firstList;
-    float mean = query.similarityTo(dot, centroids.squaredNorm(list), centroids.dotCenter(list));
+    float mean =
+        query.similarityTo(
+            buffers.dots[listId], centroids.squaredNorm(list), centroids.dotCenter(list));
     float lever = rows().isL2() ? 2 * (float) Math.sqrt(-mean) : query.length();
     return mean + 2 * centroids.radius(list) * lever >= query.toEstimate(similarity);
   }
 
-  /// Counts the accepted rows of a list.
+  /// Counts the accepted first copies in a list that has been scanned.
   int acceptedRows(int listId) {
-    int count = 0;
     int list = listId - firstList;
-    int end = GROUP * centroids.endGroup(list);
-    for (int position = GROUP * centroids.firstGroup(list); position < end; position++) {
-      int row = index.rowIds().get(position);
-      count += row != ClusteredIndex.NONE && (filter == null || filter.contains(row)) ? 1 : 0;
+    if (filter == null || acceptedLanes != null) {
+      return sizes[list];
+    }
+    int count = 0;
+    for (int i = 0; i < sizes[list]; i++) {
+      int row = firstCopies.rowAt(GROUP * firstCopies.firstGroup(list) + i, index.rows());
+      count += filter.contains(row) ? 1 : 0;
     }
     return count;
   }
 
-  /// Returns whether a scan of the list would start a request to the object store.
-  boolean needsFetch(int listId) {
-    return index.codes().needsFetch(startOf(listId), endOf(listId) - startOf(listId));
+  /// Returns whether the lists are probably not in memory, so that they should be read in batches.
+  boolean isCold() {
+    return isCold;
   }
 
-  /// Starts reading the codes of those lists that belong to this index.
+  /// Returns whether a scan of the list would start a request to the object store.
+  boolean needsFetch(int listId, boolean withSecondCopies) {
+    int list = listId - firstList;
+    return firstCopies.needsFetch(list)
+        || (withSecondCopies && secondCopies != null && secondCopies.needsFetch(list));
+  }
+
+  /// Starts reading those of the lists that belong to this index.
   ///
   /// @param listIds in ascending order
-  void prefetch(int[] listIds) {
-    int[] own = IntStream.of(listIds).filter(this::owns).toArray();
-    index.codes().prefetch(own.length, i -> startOf(own[i]), i -> endOf(own[i]));
+  void prefetch(int[] listIds, boolean withSecondCopies) {
+    int[] own = IntStream.of(listIds).filter(this::owns).map(id -> id - firstList).toArray();
+    firstCopies.prefetch(own);
+    if (withSecondCopies && secondCopies != null) {
+      secondCopies.prefetch(own);
+    }
   }
 
-  private long startOf(int listId) {
-    return (long) centroids.firstGroup(listId - firstList) * index.space().groupBytes();
-  }
-
-  private long endOf(int listId) {
-    return (long) centroids.endGroup(listId - firstList) * index.space().groupBytes();
-  }
-
-  /// Offers the competitive rows of a list to `candidates` and to `cutoff`.
+  /// Offers the competitive rows of a scored list to `candidates` and to `stop`.
   ///
-  /// @param dot the dot product of the points of the query and the centroid
   /// @param margin see [RaBitQQuery#setAnchor]
-  void scan(int listId, float dot, float margin, Candidates candidates, ProbeCutoff cutoff) {
+  void scan(
+      int listId, float margin, boolean withSecondCopies, Candidates candidates, StopRule stop) {
     int list = listId - firstList;
+    scanned.set(list);
     // The rows of a tight list have similar codes, so a narrow margin would fail for all at once.
     float used = centroids.isTight(list) ? Math.max(margin, RaBitQQuery.SAFE_MARGIN) : margin;
-    query.setAnchor(dot, centroids.squaredNorm(list), centroids.dotCenter(list), used);
-    int groupBytes = index.space().groupBytes();
-    int first = centroids.firstGroup(list);
-    int end = centroids.endGroup(list);
-    index.codes().verify((long) first * groupBytes, (long) (end - first) * groupBytes);
-    int scanned = 0;
-    for (int group = first; group < end; group++) {
+    query.setAnchor(
+        buffers.dots[listId], centroids.squaredNorm(list), centroids.dotCenter(list), used);
+    discount = rows().metric() == MetricType.IP ? 0 : 1 / used;
+    CodeLists second = withSecondCopies ? secondCopies : null;
+    firstCopies.verify(list);
+    if (acceptedLanes == null) {
+      buffers.sink += firstCopies.touch(list);
+    }
+    if (second != null) {
+      second.verify(list);
+      buffers.sink += second.touch(list);
+    }
+    scan(firstCopies, list, candidates, stop);
+    if (second != null) {
+      scan(second, list, candidates, stop);
+    }
+  }
+
+  private void scan(CodeLists copies, int list, Candidates candidates, StopRule stop) {
+    int count = 0;
+    float floor = query.toEstimate(Math.min(candidates.floor(), stop.floor()));
+    for (int group = copies.firstGroup(list); group < copies.endGroup(list); group++) {
       int lanes = acceptedLanes == null ? -1 : acceptedLanes[group];
       if (lanes != 0) {
-        long address = codes + (long) group * groupBytes;
-        float floor = query.toEstimate(Math.min(candidates.floor(), cutoff.floor()));
-        scanned += Integer.bitCount(lanes);
-        lanes &= query.upperBounds(address, floor, bounds, 0);
+        count += Integer.bitCount(lanes);
+        lanes &= query.upperBounds(copies.addressOf(group), floor, buffers.bounds, 0);
         if (lanes != 0) {
-          offer(group, address, lanes, candidates, cutoff);
+          offer(copies, group, lanes, candidates, stop);
+          floor = query.toEstimate(Math.min(candidates.floor(), stop.floor()));
         }
       }
     }
-    WorkScope.countScanned(scanned);
+    WorkScope.countScanned(count);
   }
 
-  private void offer(int group, long address, int mask, Candidates candidates, ProbeCutoff cutoff) {
+  private void offer(CodeLists copies, int group, int mask, Candidates candidates, StopRule stop) {
+    long address = copies.addressOf(group);
+    float[] bounds = buffers.bounds;
     float ceiling = query.toEstimate(candidates.ceiling());
     for (int lanes = mask; lanes != 0; lanes &= lanes - 1) {
       int lane = Integer.numberOfTrailingZeros(lanes);
       float bound = query.toSimilarity(bounds[lane]);
       float estimate = query.estimateOf(address, lane, bounds[lane]);
-      boolean isTracked = query.toSimilarity(estimate) > cutoff.floor();
-      if (!isTracked && bound < candidates.floor()) {
+      float sampled = query.toSimilarity(estimate - discount * (bounds[lane] - estimate));
+      boolean isSampled = sampled > stop.floor() && estimate < ceiling;
+      if (!isSampled && bound < candidates.floor()) {
         continue;
       }
-      int row =
-          NativeMemory.indexAt(
-              rowIds + Integer.BYTES * ((long) GROUP * group + lane), index.positions().length());
+      int row = copies.rowAt(GROUP * group + lane, index.rows());
       if (filter != null && !filter.contains(row)) {
         continue;
       }
-      if (isTracked) {
-        cutoff.offer(
-            query.toSimilarity(estimate),
-            estimate >= ceiling,
-            RaBitQQuery.signatureOf(address, lane));
+      if (isSampled) {
+        stop.offer(firstId + row, sampled, RaBitQQuery.signatureOf(address, lane));
       }
       if (estimate >= ceiling && query.lowerBoundOf(address, lane, bounds[lane]) > ceiling) {
         continue;
       }
-      candidates.add(firstId + row, bound);
+      if (secondCopies == null) {
+        candidates.add(firstId + row, bound);
+      } else {
+        candidates.addOnce(firstId + row, bound);
+      }
     }
   }
 }

@@ -113,7 +113,7 @@ final class ListTrainer {
     distances = new float[nearestParents.length];
   }
 
-  /// Trains the lists, and numbers them by parent.
+  /// Trains the lists, and numbers them by parent, so that similar lists are stored close together.
   Clustering train() {
     for (int i = 0; i < rows.outliers().count(); i++) {
       lists.set(rows.outliers().rowAt(i), ClusteredIndex.NONE);
@@ -124,7 +124,6 @@ final class ListTrainer {
       iterate(at -> (at / RUN_ROWS * SAMPLED_ITERATIONS + part) * RUN_ROWS + at % RUN_ROWS);
     }
     iterate(row -> row);
-    moveParents();
     int[] order = Arrays.stream(children).flatMapToInt(IntStream::of).toArray();
     int[] numbers = new int[order.length];
     IntStream.range(0, order.length).forEach(number -> numbers[order[number]] = number);
@@ -133,9 +132,7 @@ final class ListTrainer {
         lists.set(row, numbers[lists.get(row)]);
       }
     }
-    int[] childCounts = Arrays.stream(children).mapToInt(each -> each.length).toArray();
-    return new Clustering(
-        order.length, list -> load(order[list], new float[dim]), lists, parents, childCounts);
+    return new Clustering(order.length, list -> load(order[list], new float[dim]), lists);
   }
 
   /// Starts each list at a row of its own range. Copies of one vector get a single list, because

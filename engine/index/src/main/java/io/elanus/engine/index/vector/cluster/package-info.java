@@ -3,7 +3,7 @@
 /// candidates in batches.
 ///
 /// [ClusteredIndexBuilder] builds a [ClusteredIndex] for one segment. [ClusteredSearcher] searches
-/// the indexes of a shard together, and [ProbeCutoff] decides when it has probed enough lists.
+/// the indexes of a shard together, and [StopRule] decides when it has probed enough lists.
 ///
 /// Invariant: codes only select the rows to score; every returned score is exact.
 @NullMarked

@@ -217,6 +217,11 @@ public final class VectorRows {
     return memory.isWarm();
   }
 
+  /// See [PagedMemory#isCold].
+  public boolean isCold() {
+    return memory.isCold();
+  }
+
   /// Starts reading the first `count` rows in `ids` from the disk, in parallel and without waiting.
   /// [#scoreRows] reads its own rows in parallel, so this pays off before several calls of it.
   /// Nearly free while the rows are found in memory.

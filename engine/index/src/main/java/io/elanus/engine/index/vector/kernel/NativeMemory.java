@@ -34,6 +34,8 @@ public final class NativeMemory {
   private static final ValueLayout.OfLong LONG =
       ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
+  private static final int CACHE_LINE_BYTES = 64;
+
   private static final long MARKER_ADDRESS = Arena.global().allocate(1).address();
 
   private NativeMemory() {}
@@ -68,6 +70,17 @@ public final class NativeMemory {
   static MemorySegment forVectorLoad() {
     byte _ = ALL.get(ValueLayout.JAVA_BYTE, MARKER_ADDRESS);
     return ALL;
+  }
+
+  /// Reads one byte of each cache line of a range, because Java has no prefetch instruction. The
+  /// loads are independent, so their cache misses overlap. The caller must store the result.
+  public static int touch(long address, long bytes) {
+    check(address, bytes);
+    int sum = 0;
+    for (long offset = 0; offset < bytes; offset += CACHE_LINE_BYTES) {
+      sum += ALL.get(ValueLayout.JAVA_BYTE, address + offset);
+    }
+    return sum;
   }
 
   public static byte byteAt(long address) {

@@ -83,14 +83,15 @@ public final class RaBitQEncoder {
 
   /// Writes the code of `row` relative to the center.
   void encode(int row, MemorySegment groups, int position) {
-    encode(row, origin, groups, position);
+    readPoint(row, residual);
+    encode(residual, origin, groups, position);
   }
 
-  /// Writes the code of `row` relative to the point `anchor`.
+  /// Writes the code of a row's `point` relative to the point `anchor`.
   ///
-  /// @return the squared distance between the row and the anchor
-  public float encode(int row, float[] anchor, MemorySegment groups, int position) {
-    readPoint(row, residual);
+  /// @return the squared distance between the two
+  public float encode(float[] point, float[] anchor, MemorySegment groups, int position) {
+    System.arraycopy(point, 0, residual, 0, residual.length);
     subtract(residual, anchor);
     putSigns(groups, position);
     float squaredLength = KERNELS.dot(residual, residual, space.dim);
@@ -117,9 +118,13 @@ public final class RaBitQEncoder {
         squaredLength > MIN_SQUARED_LENGTH
             && squaredLength < MAX_SQUARED_LENGTH
             && Math.abs(bias) < MAX_SQUARED_LENGTH;
-    return isRepresentable
-        ? Float.floatToRawIntBits(roundUpToBfloat16(bias)) | Float.floatToRawIntBits(scale) >>> 16
-        : UNKNOWN;
+    return isRepresentable ? packFactors(bias, scale) : UNKNOWN;
+  }
+
+  /// Returns the stored form of a code's bias and scale.
+  public static int packFactors(float bias, float scale) {
+    return Float.floatToRawIntBits(roundUpToBfloat16(bias))
+        | Float.floatToRawIntBits(toBfloat16(scale)) >>> 16;
   }
 
   private static void subtract(float[] from, float[] values) {

@@ -96,6 +96,11 @@ public final class RaBitQQuery {
     MemorySegment.copy(vector, 0, to, FLOAT, 0, vector.length);
   }
 
+  /// Returns the lookup table of the query's point, with the margin of the current anchor.
+  public SignTable table() {
+    return table;
+  }
+
   /// Returns the squared distance to an anchor.
   ///
   /// @param dot the dot product of the query's and the anchor's points

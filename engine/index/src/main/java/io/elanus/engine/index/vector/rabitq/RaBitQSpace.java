@@ -139,6 +139,11 @@ public final class RaBitQSpace {
     return dim;
   }
 
+  /// Returns the median norm of the rows, to which IP queries are scaled.
+  public float typicalNorm() {
+    return typicalNorm;
+  }
+
   /// Returns the size of one group of codes; see [RaBitQKernels].
   public int groupBytes() {
     return RaBitQKernels.groupBytes(dim);

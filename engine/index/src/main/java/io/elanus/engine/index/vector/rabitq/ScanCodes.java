@@ -18,6 +18,7 @@ import io.elanus.engine.index.vector.util.ScoredId;
 import io.elanus.engine.index.vector.util.ScratchPool;
 import java.lang.foreign.MemorySegment;
 import java.lang.ref.Reference;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// The RaBitQ codes of consecutive rows, relative to the center of their space, and the scan over
@@ -92,18 +93,21 @@ public final class ScanCodes {
   /// @param encodedRows the number of leading rows that have codes; the others are all scored
   /// @param firstRow the segment row number of the first row; a multiple of 64
   /// @param filter the accepted rows of the segment, or null for all
+  /// @param prepared belongs to the queries in `scratch`
   public void scan(
       VectorRows rows,
       int encodedRows,
       int firstRow,
       SearchParams params,
       @Nullable RowSet filter,
-      SearchScratch scratch) {
+      SearchScratch scratch,
+      PreparedQueries prepared) {
     int accepted = filter == null ? rows.count() : filter.count(firstRow, rows.count());
     TopK first = scratch.queries.out(0);
+    boolean hasFloor = first.isFull() || first.competitiveSimilarity() > Float.NEGATIVE_INFINITY;
     if (params.reproducible()
         || accepted < rows.count() / MIN_SAVING
-        || (!first.isFull() && first.k() > accepted / MIN_SAVING)) {
+        || (!hasFloor && first.k() > accepted / MIN_SAVING)) {
       ExactScan.scan(rows, firstRow, params, filter, scratch);
       return;
     }
@@ -111,7 +115,8 @@ public final class ScanCodes {
     try {
       Target target = new Target(this, rows, firstRow, params, filter, scratch.queries);
       for (int q = 0; q < scratch.queries.count(); q++) {
-        scan.run(target, q, Math.min(encodedRows, rows.count()));
+        RaBitQQuery query = prepared.get(space, rows, scratch.queries, q);
+        scan.run(target, q, query, Math.min(encodedRows, rows.count()));
       }
     } finally {
       Reference.reachabilityFence(groups);
@@ -137,7 +142,6 @@ public final class ScanCodes {
 
   /// The reusable state of one query's scan.
   private static final class Scan {
-    private final RaBitQQuery query = new RaBitQQuery();
     private final CandidatePool seeds = new CandidatePool();
     private final int[] ids = new int[BATCH];
     private final float[] similarities = new float[BATCH];
@@ -145,23 +149,20 @@ public final class ScanCodes {
     private int pending;
     private int queryIndex;
 
+    /// Null if the query cannot be estimated, and between scans.
+    private @Nullable RaBitQQuery query;
+
     /// The lowest bound that can still enter the result.
     private float floor;
 
     long sizeBytes() {
-      return query.sizeBytes() + 4L * bounds.length + 8L * seeds.keys.length;
+      return 4L * bounds.length + 8L * seeds.keys.length;
     }
 
-    void run(Target target, int q, int encodedRows) {
+    void run(Target target, int q, @Nullable RaBitQQuery prepared, int encodedRows) {
       queryIndex = q;
-      QueryBatch queries = target.queries;
-      boolean canEstimate =
-          query.prepare(target.codes.space, target.rows, queries.address(q), queries.factor(q));
-      int estimatedRows = canEstimate ? encodedRows : 0;
-      if (canEstimate) {
-        query.setAnchor(
-            /* dot= */ 0, /* squaredNorm= */ 0, /* dotCenter= */ 0, RaBitQQuery.SAFE_MARGIN);
-      }
+      query = prepared;
+      int estimatedRows = prepared == null ? 0 : encodedRows;
       for (int from = 0; from < estimatedRows; from += TILE_ROWS) {
         int to = Math.min(estimatedRows, from + TILE_ROWS);
         flush(target);
@@ -175,6 +176,7 @@ public final class ScanCodes {
         }
       }
       flush(target);
+      query = null;
     }
 
     /// Fills `bounds`, and collects the rows with the highest ones in `seeds`.
@@ -192,7 +194,7 @@ public final class ScanCodes {
         if (lanes != 0) {
           scanned += Integer.bitCount(lanes);
           long group = target.codes.groupAddress(row);
-          lanes &= query.upperBounds(group, seedFloor, bounds, row - from);
+          lanes &= Objects.requireNonNull(query).upperBounds(group, seedFloor, bounds, row - from);
         }
         for (; lanes != 0; lanes &= lanes - 1) {
           int i = row - from + Integer.numberOfTrailingZeros(lanes);
@@ -240,13 +242,17 @@ public final class ScanCodes {
       VectorRows rows = target.rows;
       QueryBatch queries = target.queries;
       TopK out = queries.out(queryIndex);
-      rows.scoreRows(
-          queries.address(queryIndex), queries.factor(queryIndex), ids, pending, similarities);
-      ExactScan.offerGathered(
-          rows, target.firstRow, target.params, ids, similarities, pending, out);
-      pending = 0;
-      float own = ExactScan.minCompetitiveSimilarity(rows, target.params, out);
-      floor = query.toEstimate(Math.max(own, out.competitiveSimilarity()));
+      if (pending > 0) {
+        rows.scoreRows(
+            queries.address(queryIndex), queries.factor(queryIndex), ids, pending, similarities);
+        ExactScan.offerGathered(
+            rows, target.firstRow, target.params, ids, similarities, pending, out);
+        pending = 0;
+      }
+      if (query != null) {
+        float own = ExactScan.minCompetitiveSimilarity(rows, target.params, out);
+        floor = query.toEstimate(Math.max(own, out.competitiveSimilarity()));
+      }
     }
   }
 }

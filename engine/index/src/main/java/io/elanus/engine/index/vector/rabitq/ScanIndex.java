@@ -54,7 +54,8 @@ public record ScanIndex(VectorRows vectorRows, ScanCodes codes) implements Dense
     out.reset(k, metric());
     scratch.queries.set(vectorRows, queries, query, out);
     try {
-      codes.scan(vectorRows, rows(), /* firstRow= */ 0, params, filter, scratch);
+      codes.scan(
+          vectorRows, rows(), /* firstRow= */ 0, params, filter, scratch, new PreparedQueries());
     } finally {
       vectorRows.keepAlive();
     }

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.base.memory.RemoteMemory;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.VectorIndexBuilder;
@@ -34,7 +33,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
@@ -89,65 +87,6 @@ class ClusteredIndexTest {
     }
     assertThat(total).isPositive();
     return (double) found / total;
-  }
-
-  /// Counts the batches of requests for a local file.
-  private static final class RemoteFile extends RemoteMemory implements AutoCloseable {
-    private final BitSet requested = new BitSet();
-    int batches;
-
-    RemoteFile(MemorySegment bytes) {
-      super(bytes);
-      register();
-    }
-
-    @Override
-    protected boolean isLoaded(long from, long to, Use use) {
-      return isRequested(from, to);
-    }
-
-    @Override
-    protected boolean isRequested(long from, long to) {
-      return requested.nextClearBit((int) from) >= to;
-    }
-
-    @Override
-    protected long load(long[] ranges, Use use) {
-      return 0;
-    }
-
-    @Override
-    protected void prefetch(long[] ranges) {
-      batches++;
-      for (int i = 0; i < ranges.length; i += 2) {
-        requested.set((int) ranges[i], (int) ranges[i + 1]);
-      }
-    }
-
-    @Override
-    protected void invalidate(long from, long to) {
-      requested.clear((int) from, (int) to);
-    }
-
-    @Override
-    protected long evictions() {
-      return 0;
-    }
-
-    @Override
-    protected long maxReadAheadBytes() {
-      return 0;
-    }
-
-    @Override
-    protected boolean isReadWhole() {
-      return false;
-    }
-
-    @Override
-    public void close() {
-      unregister();
-    }
   }
 
   @Test

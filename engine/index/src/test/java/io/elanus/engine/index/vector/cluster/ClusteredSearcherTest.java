@@ -1,7 +1,6 @@
 package io.elanus.engine.index.vector.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
@@ -10,7 +9,6 @@ import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.IndexParams;
 import io.elanus.engine.index.VectorIndexBuilder;
-import io.elanus.engine.index.VectorIndexFormat;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.IndexType;
@@ -18,10 +16,6 @@ import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TestVectors;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.lang.foreign.MemorySegment;
-import java.nio.channels.Channels;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -34,7 +28,7 @@ import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// Tests when a search ends, on segments that are large enough to have parents.
+/// Tests when a search ends, on segments that are too large to be scanned whole.
 @Tag("full")
 class ClusteredSearcherTest {
   private static final int ROWS = 70_000;
@@ -228,16 +222,8 @@ class ClusteredSearcherTest {
   }
 
   @Test
-  void detectsRowsOfUnequalLengths() {
-    VectorIndex normalized =
-        VectorIndexBuilder.build(
-            BuildParams.auto(),
-            MetricType.COSINE,
-            SMOOTH.slice(0, 10_000).column(),
-            BuildContext.singleThreaded(1));
-
-    assertThat(((ClusteredIndex) INDEX).hasUnequalLengths()).isTrue();
-    assertThat(((ClusteredIndex) normalized).hasUnequalLengths()).isFalse();
+  void keepsNoSecondCopiesOfRowsWhoseFirstListsSuffice() {
+    assertThat(((ClusteredIndex) INDEX).copiesPerRow()).isEqualTo(1);
   }
 
   @Test
@@ -263,31 +249,5 @@ class ClusteredSearcherTest {
       assertThat(outcome.recall).isGreaterThan(0.96);
       assertThat(outcome.scanned).isLessThan(ROWS * 2 / 3);
     }
-  }
-
-  @Test
-  void storesTheParents() throws IOException {
-    byte[] file = write(INDEX);
-    VectorIndex opened =
-        VectorIndexFormat.open("index", MemorySegment.ofArray(file), INDEX.vectors());
-
-    assertThat(((ClusteredIndex) opened).parents().count()).isPositive();
-    assertThat(measure(opened, SMOOTH, "0.97")).isEqualTo(measure(INDEX, SMOOTH, "0.97"));
-  }
-
-  @Test
-  void rejectsCorruptParents() throws IOException {
-    byte[] file = write(INDEX);
-    file[file.length - 1] = (byte) ~file[file.length - 1];
-
-    assertThatThrownBy(
-            () -> VectorIndexFormat.open("index", MemorySegment.ofArray(file), INDEX.vectors()))
-        .hasMessageContaining("checksum of section 69");
-  }
-
-  private static byte[] write(VectorIndex index) throws IOException {
-    ByteArrayOutputStream file = new ByteArrayOutputStream();
-    VectorIndexFormat.write(index, /* isEmbeddingList= */ false, Channels.newChannel(file));
-    return file.toByteArray();
   }
 }
