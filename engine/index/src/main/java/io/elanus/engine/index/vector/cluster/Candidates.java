@@ -58,6 +58,7 @@ final class Candidates {
   private int nextRescore;
   private int queuedAtCeiling;
   private float floor;
+  private float radius;
   private float ceiling;
 
   /// The sorted ids of the first page, if the search [continues][#continueAfter] one.
@@ -85,6 +86,7 @@ final class Candidates {
     queuedAtCeiling = 0;
     nextRescore = (int) Math.min(MAX_QUEUED, firstRescore + 4L * out.k());
     updateFloor();
+    radius = floor;
     float inner = params.isRange() ? params.rangeFilter() : Float.NaN;
     boolean isLargerBetter = parts.getFirst().metric().isLargerBetter();
     ceiling = Float.isNaN(inner) ? Float.POSITIVE_INFINITY : isLargerBetter ? inner : -inner;
@@ -109,6 +111,11 @@ final class Candidates {
   /// Returns the lowest similarity that can still enter the result.
   float floor() {
     return floor;
+  }
+
+  /// Returns the lowest similarity within the search range, or negative infinity.
+  float radius() {
+    return radius;
   }
 
   /// Returns the highest similarity within the search range.

@@ -19,8 +19,11 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Searches the [ClusteredIndex]es of several segments as if they were one: their lists are probed
-/// in one [order][ListRanking] until one [rule][StopRule] ends the search, and their candidates
+/// in one [order][ListRanking] until a [rule][StopRule] ends the search, and their candidates
 /// compete for one result and are rescored together.
+///
+/// Indexes with second copies yield their hits in far fewer lists than the others do, which would
+/// end a common search too soon. Each of the two kinds therefore has its own order and its own end.
 ///
 /// The rows of the indexes are numbered consecutively. Hits carry these *ids*, which [#partOf] and
 /// [#firstId] resolve.
@@ -81,6 +84,10 @@ public final class ClusteredSearcher implements AutoCloseable {
   private final List<Part> parts;
   private final Scratch scratch = SCRATCH.acquire();
   private final ListScanner[] scanners;
+
+  /// The scanners that use second copies and those that do not, as far as there are any.
+  private final List<ListScanner[]> groups = new ArrayList<>(2);
+
   private final int[] firstIds;
 
   /// The id of the first list of each scanner, followed by the number of ids.
@@ -96,6 +103,11 @@ public final class ClusteredSearcher implements AutoCloseable {
   // The state of the current query.
   private float margin;
   private boolean usesSecondCopies;
+
+  /// The scanners whose lists are being ranked, and the number of these lists.
+  private ListScanner[] ranked = {};
+
+  private int rankedLists;
 
   /// The numbers of the best lists that have been probed, and whose reads have been started.
   private int probed;
@@ -155,11 +167,23 @@ public final class ClusteredSearcher implements AutoCloseable {
       rows.add(index.vectorRows());
     }
     listCount = lists;
+    addGroup(/* hasSecondCopies= */ true);
+    addGroup(/* hasSecondCopies= */ false);
     scratch.buffers.ensureCapacity(
         parts.getFirst().index().space().dim(), firstLists[scanners.length]);
     isSelective = acceptsFew && accepted < firstIds[scanners.length];
     isSmall = acceptsFew || firstIds[scanners.length] <= MAX_SMALL_ROWS;
     scratch.candidates.setParts(rows, firstIds);
+  }
+
+  private void addGroup(boolean hasSecondCopies) {
+    ListScanner[] group =
+        Arrays.stream(scanners)
+            .filter(scanner -> scanner.usesSecondCopies() == hasSecondCopies)
+            .toArray(ListScanner[]::new);
+    if (group.length > 0) {
+      groups.add(group);
+    }
   }
 
   /// Opens a searcher, and reserves its memory in the current [WorkScope].
@@ -233,7 +257,16 @@ public final class ClusteredSearcher implements AutoCloseable {
       WorkScope.checkCancelled();
       scanner.start(query, scratch.candidates);
     }
-    scratch.ranking.start(scanners, firstLists[scanners.length]);
+  }
+
+  /// Starts probing the lists of `group`, which is in the order of the parts.
+  private void startRanking(ListScanner[] group) {
+    ranked = group;
+    rankedLists = 0;
+    for (ListScanner scanner : group) {
+      rankedLists += scanner.lists();
+    }
+    scratch.ranking.start(group, firstLists[scanners.length]);
     probed = 0;
     prefetched = 0;
   }
@@ -307,9 +340,7 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// Scans the first copies in all lists that have not been probed.
   private void scanRemaining() {
     scanFirstCopies(
-        Arrays.stream(scanners)
-            .flatMapToInt(each -> IntStream.of(each.scoreRemaining()))
-            .toArray());
+        Arrays.stream(ranked).flatMapToInt(each -> IntStream.of(each.scoreRemaining())).toArray());
   }
 
   /// Probes lists by the rules of [IvfIndex]. They hardly depend on `k`, and the margin is safe, so
@@ -317,10 +348,11 @@ public final class ClusteredSearcher implements AutoCloseable {
   private void probeFixed(int k, SearchParams params) {
     margin = RaBitQQuery.SAFE_MARGIN;
     usesSecondCopies = false;
+    startRanking(scanners);
     long wanted =
         (long) parts.size() * (params.nprobe() > 0 ? params.nprobe() : IvfIndex.DEFAULT_NPROBE);
     int missingRows = IvfIndex.minProbedRows(k);
-    scratch.stop.reset(k, scratch.candidates.floor(), /* effort= */ 1, listCount);
+    scratch.stop.reset(k, scratch.candidates.radius(), /* effort= */ 1, listCount);
     if (!params.isRange()) {
       scratch.stop.disable();
     }
@@ -367,17 +399,32 @@ public final class ClusteredSearcher implements AutoCloseable {
     margin = scansAll && requestsMost ? THOROUGH_MARGIN : margin(k, params, effort);
     usesSecondCopies = !scansAll;
     if (scansAll) {
+      startRanking(scanners);
       scratch.stop.disable();
       for (int i = 0; i < LEADING_LISTS; i++) {
         probeNext();
       }
       scanRemaining();
-    } else {
-      scratch.stop.reset(trackedHits(k, params), scratch.candidates.floor(), effort, listCount);
-      if (!probeUntilStop(requested) || scanUnguidedParts(effort)) {
-        WorkScope.countUnguidedQuery();
-      }
+      return;
     }
+    int unguidedRows = 0;
+    for (ListScanner[] group : groups) {
+      startRanking(group);
+      scratch.stop.reset(trackedHits(k, params), scratch.candidates.radius(), effort, rankedLists);
+      boolean hasStopped = probeUntilStop((int) ((long) requested * rankedLists / listCount));
+      unguidedRows += hasStopped ? scanUnguidedParts(effort) : rowsOf(group);
+    }
+    if (unguidedRows > firstIds[scanners.length] / 2) {
+      WorkScope.countUnguidedQuery();
+    }
+  }
+
+  private static int rowsOf(ListScanner[] group) {
+    int rows = 0;
+    for (ListScanner scanner : group) {
+      rows += scanner.rows().count();
+    }
+    return rows;
   }
 
   /// Returns the distance between an estimate and its bound that suits `effort`.
@@ -395,11 +442,11 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// by something that the query lacks, its hits can be in any list, and the rows that the search
   /// has seen give no sign of them. The centroids of other parts are no evidence about this one.
   ///
-  /// @return whether such parts hold most of the rows
-  private boolean scanUnguidedParts(float effort) {
+  /// @return the number of rows in such parts
+  private int scanUnguidedParts(float effort) {
     double strictness = Math.pow(effort, STRICTNESS_EXPONENT);
     int unguidedRows = 0;
-    for (ListScanner scanner : scanners) {
+    for (ListScanner scanner : ranked) {
       if (scanner.isGuided(strictness)) {
         continue;
       }
@@ -410,7 +457,7 @@ public final class ClusteredSearcher implements AutoCloseable {
         unguidedRows += scanner.rows().count();
       }
     }
-    return unguidedRows > firstIds[scanners.length] / 2;
+    return unguidedRows;
   }
 
   /// Probes lists until the [StopRule] is satisfied.
@@ -423,7 +470,7 @@ public final class ClusteredSearcher implements AutoCloseable {
         return true;
       }
       // The first copies of all other lists may be fewer codes than the rule asks for.
-      if ((probed >= LEADING_LISTS && missing >= listCount - probed) || probeNext() < 0) {
+      if ((probed >= LEADING_LISTS && missing >= rankedLists - probed) || probeNext() < 0) {
         scanRemaining();
         return false;
       }

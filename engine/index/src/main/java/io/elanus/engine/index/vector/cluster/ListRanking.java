@@ -3,6 +3,7 @@ package io.elanus.engine.index.vector.cluster;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.util.LongHeap;
 import io.elanus.engine.index.vector.util.ScoredId;
+import java.util.Arrays;
 
 /// Orders the lists of all parts of a search by their priority for a query, as far as the search
 /// asks for them.
@@ -33,13 +34,14 @@ final class ListRanking {
 
   /// Starts the ranking for the query that the scanners have been started with.
   ///
-  /// @param idCount the number of list ids of all scanners
+  /// @param idCount the number of list ids, including those of other scanners
   void start(ListScanner[] newScanners, int idCount) {
     scanners = newScanners;
     if (ranked.length < idCount) {
       ranked = new int[idCount];
     }
     float[] bounds = selector.reset(idCount);
+    Arrays.fill(bounds, 0, idCount, Float.NEGATIVE_INFINITY);
     for (ListScanner scanner : scanners) {
       WorkScope.checkCancelled();
       scanner.boundPriorities(bounds);

@@ -199,6 +199,10 @@ final class ListScanner {
     return index.vectorRows();
   }
 
+  int lists() {
+    return centroids.count();
+  }
+
   /// Returns whether the list with this id belongs to this index.
   boolean owns(int listId) {
     return listId >= firstList && listId < firstList + centroids.count();

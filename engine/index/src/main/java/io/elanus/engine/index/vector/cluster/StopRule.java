@@ -61,7 +61,7 @@ final class StopRule {
   /// Starts a search.
   ///
   /// @param newRadius the lowest similarity of a hit, or negative infinity
-  /// @param effort see [SearchParams#effort]
+  /// @param effort see [io.elanus.engine.index.vector.SearchParams#effort]
   /// @param lists the number of lists of all parts
   void reset(int hits, float newRadius, float effort, int lists) {
     sample.clear();

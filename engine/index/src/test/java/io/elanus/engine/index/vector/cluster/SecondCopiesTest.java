@@ -41,6 +41,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class SecondCopiesTest {
   private static final int ROWS = 70_000;
   private static final int QUERIES = 50;
+  private static final int SMALL_ROWS = 20_000;
   private static final int DIM = 64;
   private static final TestVectors ALL = phrases();
   private static final TestVectors BASE = ALL.slice(0, ROWS);
@@ -56,7 +57,7 @@ class SecondCopiesTest {
         word[i] = (float) random.nextGaussian();
       }
     }
-    float[][] rows = new float[ROWS + QUERIES][DIM];
+    float[][] rows = new float[ROWS + QUERIES + SMALL_ROWS][DIM];
     for (int row = 0; row < rows.length; row++) {
       for (int word : random.ints(3, 0, words.length).toArray()) {
         for (int i = 0; i < DIM; i++) {
@@ -94,6 +95,35 @@ class SecondCopiesTest {
     assertThat(index.copiesPerRow()).isEqualTo(2);
     assertThat(with.recall).isGreaterThan(0.97).isGreaterThanOrEqualTo(without.recall);
     assertThat(with.scanned).isLessThan(without.scanned * 2 / 3);
+  }
+
+  /// The hits of the large part are found early, and must not end the search of the small one.
+  @Test
+  void doNotHideTheHitsOfAPartThatLacksThem() {
+    Column small = ALL.slice(ROWS + QUERIES, ROWS + QUERIES + SMALL_ROWS).column();
+    var plain =
+        (ClusteredIndex)
+            VectorIndexBuilder.build(
+                BuildParams.auto(), MetricType.L2, small, BuildContext.singleThreaded(1));
+    List<ClusteredSearcher.Part> parts =
+        List.of(new ClusteredSearcher.Part(plain, null), new ClusteredSearcher.Part(INDEX, null));
+    SearchParams allCodes = SearchParams.DEFAULT.withEffort(Float.POSITIVE_INFINITY);
+    Column queries = QUERY_ROWS.column();
+    TopK out = new TopK();
+    int expected = 0;
+    int found = 0;
+    try (ClusteredSearcher searcher = ClusteredSearcher.open(parts)) {
+      for (int query = 0; query < QUERIES; query++) {
+        searcher.search(queries, query, 30, allCodes, out);
+        List<Integer> exact =
+            TestVectors.rowsOf(out).stream().filter(id -> id < SMALL_ROWS).toList();
+        searcher.search(queries, query, 30, SearchParams.DEFAULT, out);
+        expected += exact.size();
+        found += (int) TestVectors.rowsOf(out).stream().filter(exact::contains).count();
+      }
+    }
+
+    assertThat((double) found / expected).isGreaterThan(0.97);
   }
 
   @Test
