@@ -7,14 +7,23 @@ import io.elanus.engine.expr.source.ChunkCursor;
 import io.elanus.engine.expr.tree.ArithOp;
 import io.elanus.engine.expr.tree.CompareOp;
 import io.elanus.engine.expr.tree.NumericOps;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 
 /// Nodes for predicates on boolean, integer and floating-point columns. Every comparison with a
-/// constant is reduced to a closed interval or its complement, so each type needs only one loop.
+/// constant is reduced to a closed interval or its complement, so one loop serves all types.
 ///
 /// Thread-safe.
 final class NumberNodes {
+  private static final VarHandle EIGHT_BYTES =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+
+  /// The bits of a real that grow with its distance from zero.
+  private static final long MAGNITUDE = Long.MAX_VALUE;
+
   private NumberNodes() {}
 
   private static void fillWords(long[] out, int words, boolean value) {
@@ -48,12 +57,7 @@ final class NumberNodes {
         fillWords(out, chunk.words(), inverted);
         return;
       }
-      switch (chunk.type(slot)) {
-        case INT8 -> byteInterval(chunk.bytes(slot), chunk.rows(), low, high - low, out);
-        case INT16 -> shortInterval(chunk.shorts(slot), chunk.rows(), low, high - low, out);
-        case INT32 -> intInterval(chunk.ints(slot), chunk.rows(), low, high - low, out);
-        default -> longInterval(chunk.longs(slot), chunk.rows(), low, high - low, out);
-      }
+      fillInterval(chunk, slot, low, high, /* flip= */ 0, out);
       if (inverted) {
         invert(out, chunk.words());
       }
@@ -77,50 +81,41 @@ final class NumberNodes {
     }
   }
 
-  // The next four loops need one comparison per row: x is in the interval if and only if x - low,
-  // as an unsigned number, is at most span.
+  /// Sets the bits of the rows whose [key][#keyOf] is in a closed interval that is not empty.
+  private static void fillInterval(
+      ChunkCursor chunk, int slot, long low, long high, long flip, long[] out) {
+    byte[] flags = chunk.flags();
+    flagInterval(chunk.longs(slot), chunk.rows(), low, high - low, flip, flags);
+    pack(flags, chunk.words(), out);
+  }
 
-  private static void byteInterval(byte[] values, int rows, long low, long span, long[] out) {
-    for (int base = 0; base < rows; base += 64) {
-      int end = Math.min(64, rows - base);
-      long bits = 0;
-      for (int i = 0; i < end; i++) {
-        bits |= (Long.compareUnsigned(values[base + i] - low, span) <= 0 ? 1L : 0L) << i;
-      }
-      out[base >>> 6] = bits;
+  /// A key is in the interval if and only if `key - low <= span` as unsigned numbers, that is, if
+  /// their difference does not borrow. C2 vectorizes the loop only without a comparison.
+  private static void flagInterval(
+      long[] values, int rows, long low, long span, long flip, byte[] flags) {
+    for (int i = 0; i < rows; i++) {
+      long offset = keyOf(values[i], flip) - low;
+      flags[i] = (byte) (((span & ~offset) | ~((span ^ offset) | (span - offset))) >>> 63);
     }
   }
 
-  private static void shortInterval(short[] values, int rows, long low, long span, long[] out) {
-    for (int base = 0; base < rows; base += 64) {
-      int end = Math.min(64, rows - base);
-      long bits = 0;
-      for (int i = 0; i < end; i++) {
-        bits |= (Long.compareUnsigned(values[base + i] - low, span) <= 0 ? 1L : 0L) << i;
-      }
-      out[base >>> 6] = bits;
-    }
+  /// Returns an int64 that has the order of a number.
+  ///
+  /// @param flip 0 for an integer, or [#MAGNITUDE] for the bits of a real, whose key is then lower
+  ///   for -0.0 than for 0.0, and beyond the infinities for NaN
+  private static long keyOf(long bits, long flip) {
+    return bits ^ (bits >> 63 & flip);
   }
 
-  private static void intInterval(int[] values, int rows, long low, long span, long[] out) {
-    for (int base = 0; base < rows; base += 64) {
-      int end = Math.min(64, rows - base);
+  /// Turns bytes that are 0 or 1 into bits. The product gathers eight of them in its highest byte.
+  private static void pack(byte[] flags, int words, long[] out) {
+    for (int w = 0; w < words; w++) {
       long bits = 0;
-      for (int i = 0; i < end; i++) {
-        bits |= (Long.compareUnsigned(values[base + i] - low, span) <= 0 ? 1L : 0L) << i;
+      for (int i = 0; i < Long.SIZE; i += Long.BYTES) {
+        long eight = (long) EIGHT_BYTES.get(flags, w * Long.SIZE + i);
+        bits |= eight * 0x0102040810204080L >>> 56 << i;
       }
-      out[base >>> 6] = bits;
-    }
-  }
-
-  private static void longInterval(long[] values, int rows, long low, long span, long[] out) {
-    for (int base = 0; base < rows; base += 64) {
-      int end = Math.min(64, rows - base);
-      long bits = 0;
-      for (int i = 0; i < end; i++) {
-        bits |= (Long.compareUnsigned(values[base + i] - low, span) <= 0 ? 1L : 0L) << i;
-      }
-      out[base >>> 6] = bits;
+      out[w] = bits;
     }
   }
 
@@ -139,12 +134,16 @@ final class NumberNodes {
 
     @Override
     public void fill(ChunkCursor chunk, long[] mask, long[] out) {
-      int rows = chunk.rows();
-      if (chunk.type(slot) == DataType.FLOAT) {
-        floatInterval(chunk.floats(slot), rows, (float) low, (float) high, out);
-      } else {
-        doubleInterval(chunk.doubles(slot), rows, low, high, out);
+      boolean isFloat = chunk.type(slot) == DataType.FLOAT;
+      double from = isFloat ? (float) low : low;
+      double to = isFloat ? (float) high : high;
+      if (!(from <= to)) {
+        fillWords(out, chunk.words(), inverted);
+        return;
       }
+      long first = keyOf(bitsOf(from == 0 ? -0.0 : from, isFloat), MAGNITUDE);
+      long last = keyOf(bitsOf(to == 0 ? 0.0 : to, isFloat), MAGNITUDE);
+      fillInterval(chunk, slot, first, last, MAGNITUDE, out);
       if (inverted) {
         invert(out, chunk.words());
       }
@@ -168,29 +167,9 @@ final class NumberNodes {
     }
   }
 
-  private static void floatInterval(float[] values, int rows, float low, float high, long[] out) {
-    for (int base = 0; base < rows; base += 64) {
-      int end = Math.min(64, rows - base);
-      long bits = 0;
-      for (int i = 0; i < end; i++) {
-        float x = values[base + i];
-        bits |= ((x >= low ? 1L : 0L) & (x <= high ? 1L : 0L)) << i;
-      }
-      out[base >>> 6] = bits;
-    }
-  }
-
-  private static void doubleInterval(
-      double[] values, int rows, double low, double high, long[] out) {
-    for (int base = 0; base < rows; base += 64) {
-      int end = Math.min(64, rows - base);
-      long bits = 0;
-      for (int i = 0; i < end; i++) {
-        double x = values[base + i];
-        bits |= ((x >= low ? 1L : 0L) & (x <= high ? 1L : 0L)) << i;
-      }
-      out[base >>> 6] = bits;
-    }
+  /// Returns the form in which [ChunkCursor#longs] reads `value` from a column.
+  private static long bitsOf(double value, boolean isFloat) {
+    return isFloat ? Float.floatToRawIntBits((float) value) : Double.doubleToRawLongBits(value);
   }
 
   /// Tests a BOOL column against the set of accepted values.

@@ -68,6 +68,7 @@ public final class ChunkCursor {
   private final IdentityHashMap<Object, Object> states = new IdentityHashMap<>(4);
   private final ArrayDeque<long[]> free = new ArrayDeque<>();
   private final byte[] validityBytes = new byte[CHUNK_ROWS / 8];
+  private byte @Nullable [] flags;
   private byte @Nullable [] bytes;
   private short @Nullable [] shorts;
   private int @Nullable [] ints;
@@ -195,6 +196,13 @@ public final class ChunkCursor {
     free.push(bits);
   }
 
+  /// Returns a scratch array with a byte for each row of a chunk. Its users store only 0 and 1.
+  public byte[] flags() {
+    byte[] buffer = flags == null ? new byte[CHUNK_ROWS] : flags;
+    flags = buffer;
+    return buffer;
+  }
+
   public DataType type(int slot) {
     return column(slot).type();
   }
@@ -247,15 +255,15 @@ public final class ChunkCursor {
   }
 
   /// Returns the values of an INT16 column.
-  public short[] shorts(int slot) {
+  private short[] shorts(int slot) {
     short[] buffer = shorts == null ? new short[CHUNK_ROWS] : shorts;
     shorts = buffer;
     MemorySegment.copy(values(slot, 2), SHORT, 0, buffer, 0, rows);
     return buffer;
   }
 
-  /// Returns the values of an INT32 column.
-  public int[] ints(int slot) {
+  /// Returns the values of an INT32 column, or the bits of a FLOAT column.
+  private int[] ints(int slot) {
     int[] buffer = ints == null ? new int[CHUNK_ROWS] : ints;
     ints = buffer;
     MemorySegment.copy(values(slot, 4), INT, 0, buffer, 0, rows);
@@ -263,14 +271,15 @@ public final class ChunkCursor {
   }
 
   /// Returns the values of a FLOAT column.
-  public float[] floats(int slot) {
+  private float[] floats(int slot) {
     float[] buffer = floats == null ? new float[CHUNK_ROWS] : floats;
     floats = buffer;
     MemorySegment.copy(values(slot, 4), FLOAT, 0, buffer, 0, rows);
     return buffer;
   }
 
-  /// Returns the values of an integer-backed or BOOL column, widened to 64 bits.
+  /// Returns the values of an integer-backed or BOOL column, or the bits of a FLOAT or DOUBLE
+  /// column, sign-extended to 64 bits.
   public long[] longs(int slot) {
     longs = wideLongs(slot, longs);
     return longs;
@@ -285,7 +294,7 @@ public final class ChunkCursor {
   private long[] wideLongs(int slot, long @Nullable [] reuse) {
     long[] buffer = reuse == null ? new long[CHUNK_ROWS] : reuse;
     switch (type(slot).physicalType()) {
-      case INT32 -> {
+      case INT32, FLOAT32 -> {
         int[] values = ints(slot);
         for (int i = 0; i < rows; i++) {
           buffer[i] = values[i];

@@ -13,6 +13,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests filters on scalar fields. Each case is a filter and the ids of the matching rows.
 final class ScalarFilterTest {
@@ -233,6 +234,33 @@ final class ScalarFilterTest {
     assertThat(table.select("0.05 < d < 0.15")).containsExactly(1);
     assertThat(table.select("id >= d")).containsExactly(1, 2);
     assertThat(table.select("f < 1e300 and f > -1e300")).containsExactly(1, 2, 4);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"f", "d"})
+  void ordersRealsOfBothSignsAndExcludesEveryNan(String x) {
+    TestTable table =
+        new TestTable()
+            .key("id", DataType.INT64)
+            .field("f", DataType.FLOAT)
+            .field("d", DataType.DOUBLE)
+            .row(1, Float.intBitsToFloat(-1), Double.longBitsToDouble(-1))
+            .row(2, -Float.MAX_VALUE, -Double.MAX_VALUE)
+            .row(3, -2f, -2.0)
+            .row(4, -Float.MIN_VALUE, -Double.MIN_VALUE)
+            .row(5, -0.0f, -0.0)
+            .row(6, 0.0f, 0.0)
+            .row(7, Float.MIN_VALUE, Double.MIN_VALUE)
+            .row(8, Float.MAX_VALUE, Double.MAX_VALUE)
+            .row(9, Float.NaN, Double.NaN);
+
+    assertThat(table.select(x + " < 0")).containsExactly(2, 3, 4);
+    assertThat(table.select(x + " <= -0.0")).containsExactly(2, 3, 4, 5, 6);
+    assertThat(table.select(x + " >= 0")).containsExactly(5, 6, 7, 8);
+    assertThat(table.select(x + " > -0.0")).containsExactly(7, 8);
+    assertThat(table.select("-3 < " + x + " < -1")).containsExactly(3);
+    assertThat(table.select("-2 < " + x + " < 1")).containsExactly(4, 5, 6, 7);
+    assertThat(table.select(x + " != 0")).containsExactly(1, 2, 3, 4, 7, 8, 9);
   }
 
   @Test
