@@ -19,6 +19,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.rabitq.ScanCodes;
 import io.elanus.engine.index.vector.sparse.TermStatistics;
 import io.elanus.engine.segment.GroupOrdinals;
 import io.elanus.engine.segment.HitIdMapping;
@@ -58,6 +59,10 @@ public final class GrowingSegment implements Segment {
   /// Fewer rows are scored about as fast as a query is prepared and their codes are read.
   private static final int MIN_ROWS_TO_ENCODE = 1024;
 
+  /// Wide vectors are encoded once they have this size, because a search may read a small segment
+  /// in every partition. It takes as long to read as the codes of 30 times as many rows.
+  private static final int MIN_BYTES_TO_ENCODE = 1 << 20;
+
   /// The number of new rows that is worth a call to [#encode].
   private static final int ENCODING_STEP_ROWS = 64;
 
@@ -72,6 +77,7 @@ public final class GrowingSegment implements Segment {
   private final Cancellation retired = new Cancellation();
 
   private final Map<FieldId, GrowingCodes> codes = new ConcurrentHashMap<>();
+  private final int minRowsToEncode;
   private final AtomicBoolean isEncodingClaimed = new AtomicBoolean();
   private final SegmentRefCount refCount = new SegmentRefCount(this::free);
   private final GrowingRows content;
@@ -124,6 +130,17 @@ public final class GrowingSegment implements Segment {
     this.searcher = new GrowingSearcher(schema, chunks, backfill, codes, indexes);
     this.keyField = schema.primaryKey();
     this.stringKeys = keyField.type() != DataType.INT64;
+    this.minRowsToEncode = minRowsToEncode(schema);
+  }
+
+  private static int minRowsToEncode(CollectionSchema schema) {
+    long rows = MIN_ROWS_TO_ENCODE;
+    for (FieldSchema field : schema.fields()) {
+      if (ScanCodes.suits(field.type(), field.dim())) {
+        rows = Math.min(rows, MIN_BYTES_TO_ENCODE / field.type().widthBytes(field.dim()));
+      }
+    }
+    return (int) rows;
   }
 
   private void free() {
@@ -374,7 +391,7 @@ public final class GrowingSegment implements Segment {
   /// Returns whether enough rows have been appended for a call to [#encode], and no such call is
   /// pending. If so, the caller must arrange for one. Only the writer may call this.
   public boolean claimEncoding() {
-    boolean isDue = rows >= MIN_ROWS_TO_ENCODE && rows - claimedRows >= ENCODING_STEP_ROWS;
+    boolean isDue = rows >= minRowsToEncode && rows - claimedRows >= ENCODING_STEP_ROWS;
     if (isDue && isEncodingClaimed.compareAndSet(false, true)) {
       claimedRows = rows;
       return true;

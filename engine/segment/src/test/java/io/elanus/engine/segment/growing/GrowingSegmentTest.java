@@ -130,7 +130,7 @@ class GrowingSegmentTest {
   @CsvSource({"L2, false", "COSINE, false", "IP, true"})
   void encodedVectorsGiveTheHitsOfAnExactScan(MetricType metric, boolean hasNulls) {
     FieldId vector = SegmentFixtures.VECTOR;
-    GrowingSegment segment = new GrowingSegment(wideSchema(hasNulls));
+    GrowingSegment segment = new GrowingSegment(wideSchema(/* dim= */ 40, hasNulls));
     SplittableRandom random = new SplittableRandom(1);
     // The last batches stay without codes, and no batch ends with a group or a chunk.
     for (int first = 0; first < 7000; first += WIDE_BATCH_ROWS) {
@@ -156,14 +156,32 @@ class GrowingSegmentTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"40, 1024", "1024, 256", "4096, 64"})
+  void wideVectorsAreEncodedSooner(int dim, int expectedRows) {
+    GrowingSegment segment = new GrowingSegment(wideSchema(dim, /* hasNulls= */ false));
+    while (!segment.claimEncoding()) {
+      ColumnBuilder key = new ColumnBuilder(DataType.INT64, 0, 1);
+      key.addInteger(segment.rows());
+      ColumnBuilder vector = new ColumnBuilder(DataType.FLOAT_VECTOR, dim, 1);
+      vector.addFloatVector(new float[dim], 0);
+      segment.append(
+          new ColumnBatch(
+              1, Map.of(SegmentFixtures.KEY, key.build(), SegmentFixtures.VECTOR, vector.build())),
+          ts(10 + segment.rows()));
+    }
+
+    assertThat(segment.rows()).isEqualTo(expectedRows);
+  }
+
   /// Returns a schema with an INT64 key and vectors that are wide enough for codes.
-  private CollectionSchema wideSchema(boolean hasNulls) {
+  private CollectionSchema wideSchema(int dim, boolean hasNulls) {
     FieldSchema key =
         FieldSchema.of(SegmentFixtures.KEY.value(), "pk", DataType.INT64)
             .withFlags(FieldSchema.Flags.PRIMARY_KEY);
     FieldSchema vector =
         FieldSchema.of(SegmentFixtures.VECTOR.value(), "vec", DataType.FLOAT_VECTOR)
-            .withTypeParams(Map.of("dim", "40"));
+            .withTypeParams(Map.of("dim", Integer.toString(dim)));
     return schema.withFields(
         List.of(key, hasNulls ? vector.withFlags(FieldSchema.Flags.NULLABLE) : vector));
   }
@@ -300,7 +318,8 @@ class GrowingSegmentTest {
   @Test
   void retireCancelsEncodingAndLastReleaseFreesTheCodes() {
     MemoryBudget budget = MemoryBudget.unlimited();
-    GrowingSegment segment = new GrowingSegment(wideSchema(/* hasNulls= */ false), budget);
+    GrowingSegment segment =
+        new GrowingSegment(wideSchema(/* dim= */ 40, /* hasNulls= */ false), budget);
     SplittableRandom random = new SplittableRandom(1);
     Map<FieldId, MetricType> metrics = Map.of(SegmentFixtures.VECTOR, MetricType.L2);
     segment.append(wideBatch(random, /* firstKey= */ 0, /* hasNulls= */ false), ts(1));
