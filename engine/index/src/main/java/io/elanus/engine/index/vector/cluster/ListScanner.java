@@ -87,7 +87,8 @@ final class ListScanner {
   /// The share of the current margin that makes one standard deviation, by which the [StopRule]
   /// gets lower estimates. Distant lists have larger errors, which would pass for a yield and
   /// prolong searches of short vectors by a sixth. Under IP it is 0, because the hits have the
-  /// largest errors.
+  /// largest errors. So it is below the ceiling of a range, where many estimates are almost equal,
+  /// and the sample would consist of those with the smallest errors, from the nearest lists.
   private float discount;
 
   /// The largest projection of the query's point on the direction of a scored centroid.
@@ -404,7 +405,8 @@ final class ListScanner {
     float used = centroids.isTight(list) ? Math.max(margin, RaBitQQuery.SAFE_MARGIN) : margin;
     query.setAnchor(
         buffers.dots[listId], centroids.squaredNorm(list), centroids.dotCenter(list), used);
-    discount = rows().metric() == MetricType.IP ? 0 : 1 / used;
+    boolean hasCeiling = candidates.ceiling() < Float.POSITIVE_INFINITY;
+    discount = rows().metric() == MetricType.IP || hasCeiling ? 0 : 1 / used;
     CodeLists second = withSecondCopies ? secondCopies : null;
     firstCopies.verify(list);
     if (acceptedLanes == null) {

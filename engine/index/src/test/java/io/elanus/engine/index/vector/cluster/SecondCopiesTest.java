@@ -127,6 +127,23 @@ class SecondCopiesTest {
   }
 
   @Test
+  void rangeFarFromTheQueryMeetsTheTarget() {
+    Column queries = QUERY_ROWS.column();
+    TopK exact = new TopK();
+    TopK out = new TopK();
+    long found = 0;
+    for (int query = 0; query < QUERIES; query++) {
+      INDEX.exhaustive().search(queries, query, 1000, SearchParams.DEFAULT, null, exact);
+      SearchParams ring = SearchParams.DEFAULT.withRange(/* newRadius= */ 1e9f, exact.scoreAt(999));
+      INDEX.exhaustive().search(queries, query, 10, ring, null, exact);
+      INDEX.search(queries, query, 10, ring, null, out);
+      found += TestVectors.rowsOf(out).stream().filter(TestVectors.rowsOf(exact)::contains).count();
+    }
+
+    assertThat(found / (10.0 * QUERIES)).isGreaterThan(0.97);
+  }
+
+  @Test
   void shortLivedIndexHasNone() {
     BuildContext context =
         new BuildContext(1, Runnable::run, 1, Workspace.UNTRACKED, /* isShortLived= */ true);
