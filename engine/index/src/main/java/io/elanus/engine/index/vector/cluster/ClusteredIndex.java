@@ -68,9 +68,10 @@ public final class ClusteredIndex implements DenseIndex {
     sizes = new int[centroids.count()];
     Arrays.setAll(sizes, copies.first::sizeOf);
     tightLists = IntStream.range(0, sizes.length).filter(centroids::isTight).toArray();
+    float central = distanceOfCentralLists();
     float[] biases = new float[sizes.length];
     for (int list = 0; list < biases.length; list++) {
-      biases[list] = sizes[list] == 0 ? Float.NEGATIVE_INFINITY : biasOf(list);
+      biases[list] = sizes[list] == 0 ? Float.NEGATIVE_INFINITY : biasOf(list, central);
     }
     centroidCodes = new CentroidCodes(centroids, biases);
     ownCosine = averageOwnCosine();
@@ -90,12 +91,29 @@ public final class ClusteredIndex implements DenseIndex {
   }
 
   /// Returns the part of a list's [priority][CentroidCodes] that does not depend on the query.
-  private float biasOf(int list) {
+  ///
+  /// @param central see [#distanceOfCentralLists]
+  private float biasOf(int list, float central) {
     float radius = centroids.radius(list);
     if (rows.metric() == MetricType.IP) {
       return 2 * (centroids.dotCenter(list) + IP_OPTIMISM * space.typicalNorm() * radius);
     }
-    return -centroids.squaredNorm(list) - RADIUS_PENALTY * radius * radius;
+    // Where some rows lie much nearer to the center than these, the full penalty would put the list
+    // behind all of theirs, even in a search for one of its own rows.
+    float limit = centroids.squaredNorm(list) + central;
+    return -centroids.squaredNorm(list) - RADIUS_PENALTY * Math.min(radius * radius, limit);
+  }
+
+  /// Returns a mean squared distance between the center and the rows of a list that only [a
+  /// few][ClusteredSearcher#LEADING_LISTS] lists stay below.
+  private float distanceOfCentralLists() {
+    float[] distances = new float[sizes.length];
+    for (int list = 0; list < distances.length; list++) {
+      distances[list] =
+          centroids.squaredNorm(list) + centroids.radius(list) * centroids.radius(list);
+    }
+    Arrays.sort(distances);
+    return distances[Math.min(ClusteredSearcher.LEADING_LISTS, distances.length - 1)];
   }
 
   private float averageOwnCosine() {

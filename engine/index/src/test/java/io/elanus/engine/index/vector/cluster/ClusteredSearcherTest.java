@@ -66,6 +66,31 @@ class ClusteredSearcherTest {
     }
   }
 
+  /// The lengths of the rows vary, so the lists of long rows are much wider than the central ones.
+  @Test
+  void findsAStoredRowInAWideList() {
+    SplittableRandom random = new SplittableRandom(1);
+    float[][] rows = new float[ROWS][96];
+    for (int row = 0; row < ROWS; row++) {
+      SplittableRandom cluster = new SplittableRandom(random.nextInt(400));
+      for (int i = 0; i < rows[row].length; i++) {
+        double noise = random.nextGaussian();
+        rows[row][i] =
+            (float) (row % 10 == 0 ? noise : 0.35 * cluster.nextGaussian() + 0.2 * noise);
+      }
+    }
+    VectorIndex index = build(TestVectors.of(rows), BuildContext.singleThreaded(1));
+    TopK out = new TopK();
+    int misses = 0;
+
+    for (int row = 0; row < 10_000; row += 10) {
+      index.search(index.vectors(), row, 10, SearchParams.DEFAULT, null, out);
+      misses += out.rowAt(0) == row ? 0 : 1;
+    }
+
+    assertThat(misses).isZero();
+  }
+
   @Test
   void reachesEachTargetAndSpendsLessOnLowerOnes() {
     List<Long> scanned = new ArrayList<>();
