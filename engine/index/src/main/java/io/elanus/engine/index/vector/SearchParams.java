@@ -39,6 +39,7 @@ public record SearchParams(
   public static final float DEFAULT_MISS_RATE = 0.03f;
 
   private static final int STABLE_PAGES = 20;
+  private static final int MAX_SHARED_DEPTH = 1 << 16;
 
   /// A top-k search with the index's defaults.
   public static final SearchParams DEFAULT =
@@ -160,13 +161,13 @@ public record SearchParams(
 
   /// Returns the number of hits for which a search for `k` has to work. Offset pages fit together
   /// only if they have the same candidates, so pages 2 to 20 count as the 20th, pages 21 to 400 as
-  /// the 400th, and so on.
-  public long depthOf(int k) {
+  /// the 400th, and so on, up to 65,536 hits.
+  public int depthOf(int k) {
     long depth = pageSize == 0 ? k : pageSize;
     while (depth < k) {
       depth *= STABLE_PAGES;
     }
-    return depth;
+    return (int) Math.min(depth, Math.max(k, MAX_SHARED_DEPTH));
   }
 
   public boolean isRange() {

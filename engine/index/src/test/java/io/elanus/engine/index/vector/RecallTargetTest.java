@@ -174,6 +174,35 @@ class RecallTargetTest {
     assertThat(inRange / (queryCount * depth / 2.0)).isGreaterThan(0.97);
   }
 
+  /// A low effort makes the first page miss rows that the later ones find.
+  @Tag("full")
+  @ParameterizedTest
+  @EnumSource(names = {"HNSW", "IVF_FLAT"})
+  void pagesWithoutCodesRepeatNoRow(IndexType type) {
+    DataType dataType = DataType.FLOAT_VECTOR;
+    int rows = 20_000;
+    int dim = 31;
+    int queryCount = 20;
+    Column vectors = TypedVectors.clustered(dataType, /* seed= */ 1, rows, dim, rows);
+    Column queries = TypedVectors.clustered(dataType, /* seed= */ 2, queryCount, dim, queryCount);
+    BuildParams build =
+        IndexParams.parseBuild(type, Map.of("M", "16", "efConstruction", "100", "nlist", "512"));
+    VectorIndex index =
+        VectorIndexBuilder.build(build, MetricType.L2, vectors, BuildContext.singleThreaded(1));
+    SearchParams params = SearchParams.DEFAULT.withEffort(0.3f);
+    TopK out = new TopK();
+
+    for (int query = 0; query < queryCount; query++) {
+      List<Integer> paged = new ArrayList<>();
+      for (int offset = 0; offset < 20 * K; offset += K) {
+        index.search(
+            queries, query, offset + K, params.withPageSize(offset == 0 ? 0 : K), null, out);
+        paged.addAll(TestVectors.rowsOf(out).subList(offset, offset + K));
+      }
+      assertThat(paged).doesNotHaveDuplicates();
+    }
+  }
+
   @Tag("full")
   @Test
   void theRequestedEffortIsALowerBound() {

@@ -55,9 +55,6 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// of this width fails for one row in fifty million.
   private static final float THOROUGH_MARGIN = 5.5f;
 
-  /// Bounds the sample that pages share.
-  private static final int MAX_TRACKED = 1 << 16;
-
   /// A scan of all lists starts with this many of the best, which raise the floor for the others.
   static final int LEADING_LISTS = 16;
 
@@ -368,12 +365,6 @@ public final class ClusteredSearcher implements AutoCloseable {
     }
   }
 
-  /// Returns the number of hits whose recall decides when a search ends. Neighboring offset pages
-  /// get the same number, so that they probe the same lists and do not repeat each other's hits.
-  private static int trackedHits(int k, SearchParams params) {
-    return (int) Math.min(params.depthOf(k), Math.max(k, MAX_TRACKED));
-  }
-
   /// Returns the effort of a search: that of its target, but at least the ratio of `ef` to the
   /// larger of 64 and the limit.
   static float effort(int k, SearchParams params) {
@@ -410,7 +401,7 @@ public final class ClusteredSearcher implements AutoCloseable {
     int unguidedRows = 0;
     for (ListScanner[] group : groups) {
       startRanking(group);
-      scratch.stop.reset(trackedHits(k, params), scratch.candidates.radius(), effort, rankedLists);
+      scratch.stop.reset(params.depthOf(k), scratch.candidates.radius(), effort, rankedLists);
       boolean hasStopped = probeUntilStop((int) ((long) requested * rankedLists / listCount));
       unguidedRows += hasStopped ? scanUnguidedParts(effort) : rowsOf(group);
     }

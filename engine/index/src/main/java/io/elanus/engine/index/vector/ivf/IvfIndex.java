@@ -9,6 +9,7 @@ import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.dense.DenseIndex;
 import io.elanus.engine.index.vector.dense.ExactScan;
+import io.elanus.engine.index.vector.dense.OffsetPage;
 import io.elanus.engine.index.vector.dense.QuantizedVectors;
 import io.elanus.engine.index.vector.dense.QueryBatch;
 import io.elanus.engine.index.vector.dense.SearchScratch;
@@ -107,6 +108,10 @@ public final class IvfIndex implements DenseIndex {
   @Override
   public void search(
       Column queries, int query, int k, SearchParams params, @Nullable RowSet filter, TopK out) {
+    if (OffsetPage.appliesTo(rows, params)) {
+      OffsetPage.search(this, queries, query, k, params, filter, out);
+      return;
+    }
     RowSet accepted = filter == null || filter.isFull() ? null : filter;
     rows.checkFilter(filter);
     SearchScratch scratch = SearchScratch.POOL.acquire();
@@ -313,10 +318,9 @@ public final class IvfIndex implements DenseIndex {
   }
 
   /// Returns whether the later half of the probed lists had more hits than the target allows to
-  /// miss. The remaining lists are assumed to hold no more than that half. An offset page tolerates
-  /// none, because a row that only a later page finds shifts a hit across their boundary.
+  /// miss. The remaining lists are assumed to hold no more than that half.
   private static boolean yieldsHits(int recentHits, SearchParams params, TopK out) {
-    float tolerated = params.pageSize() > 0 ? 0 : SearchParams.DEFAULT_MISS_RATE * out.size();
+    float tolerated = SearchParams.DEFAULT_MISS_RATE * out.size();
     return params.hasTarget() && recentHits * params.effort() > tolerated;
   }
 
