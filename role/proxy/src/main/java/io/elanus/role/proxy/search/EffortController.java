@@ -44,7 +44,8 @@ final class EffortController {
 
   /// What a search asks for. Each kind is judged alone, so that easy searches cannot hide the
   /// misses of another kind. The others have at least the effort of `NEAREST`: they may be too rare
-  /// to prove hard, and a later page fits the first one best if it has the same effort.
+  /// to prove hard. A later page fits the first one only if both have the same effort, so `NEAREST`
+  /// in turn borrows a higher one from `LATER_PAGE` while that is in use.
   enum Kind {
     NEAREST,
     LATER_PAGE,
@@ -77,8 +78,8 @@ final class EffortController {
           collection.id(), plan.field().id(), caller.user(), target, isFiltered, Kind.of(plan));
     }
 
-    Group nearest() {
-      return new Group(collection, field, user, target, isFiltered, Kind.NEAREST);
+    Group withKind(Kind other) {
+      return new Group(collection, field, user, target, isFiltered, other);
     }
 
     /// Returns the miss rate that the target allows. No search of codes guarantees a rate of 0.
@@ -122,12 +123,19 @@ final class EffortController {
     if (!group.hasEffort()) {
       return 1;
     }
+    GroupState pages =
+        group.kind == Kind.NEAREST ? states.get(group.withKind(Kind.LATER_PAGE)) : null;
+    return Math.max(ownEffortOf(group), pages != null && isActive(pages) ? pages.effort : 0);
+  }
+
+  /// Leaves out what is borrowed. Otherwise two kinds would keep each other's effort high for good.
+  private double ownEffortOf(Group group) {
     GroupState state = states.get(group);
     return Math.max(state == null ? initialEffort : state.effort, minEffortOf(group));
   }
 
   private double minEffortOf(Group group) {
-    return group.kind == Kind.NEAREST ? 0 : effortOf(group.nearest());
+    return group.kind == Kind.NEAREST ? 0 : ownEffortOf(group.withKind(Kind.NEAREST));
   }
 
   /// Notes that `group` is active, and returns how much it needs further measurements.
@@ -147,15 +155,16 @@ final class EffortController {
       return false;
     }
     GroupState state = stateOf(group);
-    if (state.effort < measurement.effort) {
-      state.restart(measurement.effort);
+    double own = ownEffortOf(group);
+    if (state.effort < own) {
+      state.restart(own);
     }
     measurement.outcomes.forEach(state.current::add);
-    if (measurement.effort > minEffortOf(group)) {
+    if (measurement.effort == own && own > minEffortOf(group)) {
       measurement.lowerOutcomes.forEach(state.lowered::add);
     }
     state.adjust();
-    if (state.effort == measurement.effort) {
+    if (state.effort == own) {
       return false;
     }
     isNeutral = false;

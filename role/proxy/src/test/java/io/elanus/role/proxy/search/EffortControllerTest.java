@@ -71,6 +71,24 @@ class EffortControllerTest {
         .isLessThan(later.size() / 200);
   }
 
+  @Test
+  void firstAndLaterPagesRiseAndFallTogether() {
+    Group first = group("user", 0.97);
+    Group later = first.withKind(Kind.LATER_PAGE);
+
+    measure(later, 1000, effort -> effort < 4 ? 0.3 : 0);
+    measure(first, 1000, _ -> 0);
+    double raised = controller.effortOf(later);
+    assertThat(raised).isGreaterThanOrEqualTo(4).isEqualTo(controller.effortOf(first));
+
+    for (int round = 0; round < 40; round++) {
+      measure(later, 500, _ -> 0);
+      assertThat(controller.effortOf(first)).isEqualTo(controller.effortOf(later));
+      measure(first, 500, _ -> 0);
+    }
+    assertThat(controller.effortOf(first)).isEqualTo(1);
+  }
+
   @ParameterizedTest
   @CsvSource({"0.005, 0", "0.01, 0.01"})
   void hardlyEverRaisesTheEffortForOrdinaryLosses(double loss, double maxShare) {

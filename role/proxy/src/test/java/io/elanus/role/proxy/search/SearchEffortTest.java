@@ -466,7 +466,9 @@ class SearchEffortTest {
           }
         });
 
-    assertThat(search("a", HARD, "topk", limit, key, value)).isGreaterThan(2);
-    assertThat(search("a", 0)).isEqualTo(1);
+    double raised = search("a", HARD, "topk", limit, key, value);
+    assertThat(raised).isGreaterThan(2);
+    // A plain search may be the first page of the others.
+    assertThat(search("a", 0)).isEqualTo(key.equals("offset") ? raised : 1);
   }
 }
