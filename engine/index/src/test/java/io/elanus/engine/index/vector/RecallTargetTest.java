@@ -203,6 +203,22 @@ class RecallTargetTest {
     }
   }
 
+  /// Every row has the same product with the zero vector, and the first page sees only some.
+  @Tag("full")
+  @Test
+  void laterPagesKeepTheRowsThatTieWithTheFirst() {
+    Column vectors = TypedVectors.clustered(DataType.FLOAT_VECTOR, /* seed= */ 1, 20_000, 31, 100);
+    BuildParams build = IndexParams.parseBuild(IndexType.HNSW, Map.of("efConstruction", "100"));
+    VectorIndex index =
+        VectorIndexBuilder.build(build, MetricType.IP, vectors, BuildContext.singleThreaded(1));
+    SearchParams page = SearchParams.DEFAULT.withEffort(1).withPageSize(K);
+    TopK out = new TopK();
+
+    index.search(TestVectors.column(new float[31]), 0, 100 * K, page, null, out);
+
+    assertThat(TestVectors.rowsOf(out)).hasSize(100 * K).doesNotHaveDuplicates();
+  }
+
   @Tag("full")
   @Test
   void theRequestedEffortIsALowerBound() {

@@ -5,7 +5,6 @@ import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.util.IdSet;
-import java.util.function.DoublePredicate;
 import org.jspecify.annotations.Nullable;
 
 /// Searches for a page after the first in an index without codes, so that it repeats no hit of the
@@ -35,39 +34,50 @@ public final class OffsetPage {
       @Nullable RowSet filter,
       TopK out) {
     SearchParams plain = params.withPageSize(0);
-    TopK firstPage = new TopK();
-    if (k % params.pageSize() == 0) {
-      index.search(queries, query, params.pageSize(), plain, filter, firstPage);
-    }
+    int pageSize = params.pageSize();
     TopK all = new TopK();
     // The spare page makes up for the rows that the first one has missed.
-    int depth = params.depthOf(k) + params.pageSize();
-    do {
-      index.search(queries, query, depth, plain, filter, all);
-      out.reset(k, index.metric());
-      join(firstPage, all, index.metric().isLargerBetter(), out);
-      depth = (int) Math.min(2L * depth, Integer.MAX_VALUE);
-    } while (!out.isFull() && all.isFull());
+    index.search(queries, query, params.depthOf(k) + pageSize, plain, filter, all);
+    TopK firstPage = new TopK();
+    int replaced = 0;
+    out.reset(k, index.metric());
+    if (k % pageSize == 0) {
+      index.search(queries, query, pageSize, plain, filter, firstPage);
+      replaced = countReplaced(all, firstPage, index.metric().isLargerBetter());
+    }
+    // The two searches may round the score of a row differently.
+    IdSet offered = new IdSet();
+    if (replaced > 0) {
+      offerFrom(firstPage, /* rank= */ 0, offered, out);
+    }
+    offerFrom(all, replaced, offered, out);
     out.finish();
   }
 
-  /// Offers the hits of `firstPage`, which may be empty, and those of `all` that belong after them.
-  /// A row that ties with the end of a full page could displace its hits too.
-  private static void join(TopK firstPage, TopK all, boolean isLargerBetter, TopK out) {
-    IdSet offered = new IdSet();
-    offerUnless(firstPage, _ -> false, offered, out);
-    boolean hasEnd = firstPage.size() > 0 && firstPage.isFull();
-    float end = hasEnd ? firstPage.scoreAt(firstPage.size() - 1) : Float.NaN;
-    offerUnless(all, score -> isLargerBetter ? score >= end : score <= end, offered, out);
+  /// Returns how many leading hits of `all` give way to `firstPage`: those that are at least as
+  /// good as its last one, because even an equal row could displace a hit. Returns 0 if that would
+  /// drop more than a page, as when the first page has seen only some of very many equal rows.
+  private static int countReplaced(TopK all, TopK firstPage, boolean isLargerBetter) {
+    if (!firstPage.isFull()) {
+      return 0;
+    }
+    float end = firstPage.scoreAt(firstPage.size() - 1);
+    int count = 0;
+    while (count < all.size()
+        && (isLargerBetter ? all.scoreAt(count) >= end : all.scoreAt(count) <= end)) {
+      count++;
+    }
+    int dropped = count - firstPage.size() - firstPage.tied().length;
+    return (count < all.size() || !all.isFull()) && dropped <= firstPage.size() ? count : 0;
   }
 
-  private static void offerUnless(TopK hits, DoublePredicate isDropped, IdSet offered, TopK out) {
+  /// Offers the hits from `rank` on, and the rows that tie with the last one.
+  private static void offerFrom(TopK hits, int rank, IdSet offered, TopK out) {
     int[] tied = hits.tied();
-    for (int i = 0; i < hits.size() + tied.length; i++) {
+    for (int i = rank; i < hits.size() + tied.length; i++) {
       int row = i < hits.size() ? hits.rowAt(i) : tied[i - hits.size()];
-      float score = hits.scoreAt(Math.min(i, hits.size() - 1));
-      if (!isDropped.test(score) && offered.add(row)) {
-        out.offer(row, score);
+      if (offered.add(row)) {
+        out.offer(row, hits.scoreAt(Math.min(i, hits.size() - 1)));
       }
     }
   }
