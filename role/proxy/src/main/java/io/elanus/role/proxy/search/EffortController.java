@@ -125,13 +125,13 @@ final class EffortController {
     }
     GroupState pages =
         group.kind == Kind.NEAREST ? states.get(group.withKind(Kind.LATER_PAGE)) : null;
-    return Math.max(ownEffortOf(group), pages != null && isActive(pages) ? pages.effort : 0);
+    return Math.max(ownEffortOf(group), pages != null && isActive(pages) ? pages.proven : 0);
   }
 
   /// Leaves out what is borrowed. Otherwise two kinds would keep each other's effort high for good.
   private double ownEffortOf(Group group) {
     GroupState state = states.get(group);
-    return Math.max(state == null ? initialEffort : state.effort, minEffortOf(group));
+    return Math.max(state == null ? initialEffort : state.proven, minEffortOf(group));
   }
 
   private double minEffortOf(Group group) {
@@ -156,7 +156,7 @@ final class EffortController {
     }
     GroupState state = stateOf(group);
     double own = ownEffortOf(group);
-    if (state.effort < own) {
+    if (state.effort != own) {
       state.restart(own);
     }
     measurement.outcomes.forEach(state.current::add);
@@ -194,7 +194,7 @@ final class EffortController {
 
   /// Returns the highest effort among the active groups of a collection.
   synchronized double maxEffort(CollectionId collection) {
-    return active(collection).mapToDouble(state -> state.effort).max().orElse(1);
+    return active(collection).mapToDouble(state -> state.proven).max().orElse(1);
   }
 
   /// Returns the largest amount by which the recall of such a group is below its target.
@@ -238,7 +238,13 @@ final class EffortController {
     private static final double MAX_STEP = 8;
 
     final Group group;
+
+    /// The effort that the group's own measurements have called for.
+    double proven;
+
+    /// The effort of the measured queries, which is higher if it is that of [Kind#NEAREST].
     double effort;
+
     long searchedNanos;
     MissStatistics current;
 
@@ -251,7 +257,12 @@ final class EffortController {
     GroupState(Group group, double effort, long nowNanos) {
       this.group = group;
       this.searchedNanos = nowNanos;
-      restart(effort);
+      step(effort);
+    }
+
+    private void step(double newEffort) {
+      proven = newEffort;
+      restart(newEffort);
     }
 
     void restart(double newEffort) {
@@ -320,11 +331,11 @@ final class EffortController {
         factor = Math.max(factor, Math.max(current.losesBestFactor(), 2));
       }
       if (factor > 1 && effort < MAX_EFFORT) {
-        restart(Math.clamp(effort * Math.min(factor, MAX_STEP), 1, MAX_EFFORT));
+        step(Math.clamp(effort * Math.min(factor, MAX_STEP), 1, MAX_EFFORT));
       } else if (lowered.queries() >= AMPLE_QUERIES
           && lowered.rate(2) < allowed
           && lowered.findsBestEvidence() >= MissStatistics.CONCLUSIVE) {
-        restart(lower(effort));
+        step(lower(effort));
       }
     }
   }

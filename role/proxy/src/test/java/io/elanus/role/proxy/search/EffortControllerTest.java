@@ -72,6 +72,19 @@ class EffortControllerTest {
   }
 
   @Test
+  void aRareLaterPageDoesNotKeepTheEffortOfPlainSearches() {
+    Group first = group("user", 0.97);
+    Group later = first.withKind(Kind.LATER_PAGE);
+    measure(first, 1000, effort -> effort < 4 ? 0.3 : 0);
+    measure(later, SAMPLE_QUERIES, _ -> 0);
+
+    measure(first, 20_000, _ -> 0);
+
+    assertThat(controller.effortOf(first)).isEqualTo(1);
+    assertThat(controller.effortOf(later)).isEqualTo(1);
+  }
+
+  @Test
   void firstAndLaterPagesRiseAndFallTogether() {
     Group first = group("user", 0.97);
     Group later = first.withKind(Kind.LATER_PAGE);
