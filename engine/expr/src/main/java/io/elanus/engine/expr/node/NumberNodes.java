@@ -104,7 +104,7 @@ final class NumberNodes {
   /// @param flip 0 for an integer, or [#MAGNITUDE] for the bits of a real, whose key is then lower
   ///   for -0.0 than for 0.0, and beyond the infinities for NaN
   private static long keyOf(long bits, long flip) {
-    return bits ^ (bits >> 63 & flip);
+    return bits ^ ((bits >> 63) & flip);
   }
 
   /// Turns bytes that are 0 or 1 into bits. The product gathers eight of them in its highest byte.
@@ -113,7 +113,7 @@ final class NumberNodes {
       long bits = 0;
       for (int i = 0; i < Long.SIZE; i += Long.BYTES) {
         long eight = (long) EIGHT_BYTES.get(flags, w * Long.SIZE + i);
-        bits |= eight * 0x0102040810204080L >>> 56 << i;
+        bits |= ((eight * 0x0102040810204080L) >>> 56) << i;
       }
       out[w] = bits;
     }

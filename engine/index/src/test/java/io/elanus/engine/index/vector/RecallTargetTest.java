@@ -135,21 +135,25 @@ class RecallTargetTest {
     assertThat(measure(index, "1", POOR_SEARCH).recall).isEqualTo(1);
   }
 
+  private static Column shortVectors(long seed, int rows) {
+    return TypedVectors.clustered(DataType.FLOAT_VECTOR, seed, rows, /* dim= */ 31, rows);
+  }
+
+  private static VectorIndex buildWithoutCodes(IndexType type, MetricType metric) {
+    BuildParams build =
+        IndexParams.parseBuild(type, Map.of("M", "16", "efConstruction", "100", "nlist", "512"));
+    return VectorIndexBuilder.build(
+        build, metric, shortVectors(/* seed= */ 1, 20_000), BuildContext.singleThreaded(1));
+  }
+
   @Tag("full")
   @ParameterizedTest
   @EnumSource(names = {"HNSW", "IVF_FLAT"})
   void rangesAndPagesMeetTheTargetWithoutCodes(IndexType type) {
-    DataType dataType = DataType.FLOAT_VECTOR;
-    int rows = 20_000;
-    int dim = 31;
     int depth = 30 * K;
     int queryCount = 10;
-    Column vectors = TypedVectors.clustered(dataType, /* seed= */ 1, rows, dim, rows);
-    Column queries = TypedVectors.clustered(dataType, /* seed= */ 2, queryCount, dim, queryCount);
-    BuildParams build =
-        IndexParams.parseBuild(type, Map.of("M", "16", "efConstruction", "100", "nlist", "512"));
-    VectorIndex index =
-        VectorIndexBuilder.build(build, MetricType.L2, vectors, BuildContext.singleThreaded(1));
+    Column queries = shortVectors(/* seed= */ 2, queryCount);
+    VectorIndex index = buildWithoutCodes(type, MetricType.L2);
     SearchParams params = params(index, "0.97", Map.of());
     TopK exact = new TopK();
     TopK out = new TopK();
@@ -179,16 +183,9 @@ class RecallTargetTest {
   @ParameterizedTest
   @EnumSource(names = {"HNSW", "IVF_FLAT"})
   void pagesWithoutCodesRepeatNoRow(IndexType type) {
-    DataType dataType = DataType.FLOAT_VECTOR;
-    int rows = 20_000;
-    int dim = 31;
     int queryCount = 20;
-    Column vectors = TypedVectors.clustered(dataType, /* seed= */ 1, rows, dim, rows);
-    Column queries = TypedVectors.clustered(dataType, /* seed= */ 2, queryCount, dim, queryCount);
-    BuildParams build =
-        IndexParams.parseBuild(type, Map.of("M", "16", "efConstruction", "100", "nlist", "512"));
-    VectorIndex index =
-        VectorIndexBuilder.build(build, MetricType.L2, vectors, BuildContext.singleThreaded(1));
+    Column queries = shortVectors(/* seed= */ 2, queryCount);
+    VectorIndex index = buildWithoutCodes(type, MetricType.L2);
     SearchParams params = SearchParams.DEFAULT.withEffort(0.3f);
     TopK out = new TopK();
 
@@ -207,10 +204,7 @@ class RecallTargetTest {
   @Tag("full")
   @Test
   void laterPagesKeepTheRowsThatTieWithTheFirst() {
-    Column vectors = TypedVectors.clustered(DataType.FLOAT_VECTOR, /* seed= */ 1, 20_000, 31, 100);
-    BuildParams build = IndexParams.parseBuild(IndexType.HNSW, Map.of("efConstruction", "100"));
-    VectorIndex index =
-        VectorIndexBuilder.build(build, MetricType.IP, vectors, BuildContext.singleThreaded(1));
+    VectorIndex index = buildWithoutCodes(IndexType.HNSW, MetricType.IP);
     SearchParams page = SearchParams.DEFAULT.withEffort(1).withPageSize(K);
     TopK out = new TopK();
 

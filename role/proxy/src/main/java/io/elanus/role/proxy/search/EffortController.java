@@ -257,7 +257,8 @@ final class EffortController {
     GroupState(Group group, double effort, long nowNanos) {
       this.group = group;
       this.searchedNanos = nowNanos;
-      step(effort);
+      this.proven = effort;
+      restart(effort);
     }
 
     private void step(double newEffort) {

@@ -47,7 +47,7 @@ final class CentroidCodes {
       long eight = NativeMemory.longAt(values + from);
       int bits = 0;
       for (int i = 0; i < Long.BYTES; i++) {
-        int value = (byte) (eight >> Byte.SIZE * i);
+        int value = (byte) (eight >> (Byte.SIZE * i));
         sumOfMagnitudes += Math.abs(value);
         bits |= (~value >>> 31) << i;
       }

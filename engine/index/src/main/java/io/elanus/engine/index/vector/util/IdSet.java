@@ -36,7 +36,7 @@ public final class IdSet {
   /// Returns the slot that holds `id`, or else the free one where it belongs.
   private int slotOf(int id) {
     int mask = slots.length - 1;
-    int slot = id * 0x9E3779B9 >>> Integer.numberOfLeadingZeros(mask);
+    int slot = (id * 0x9E3779B9) >>> Integer.numberOfLeadingZeros(mask);
     while (slots[slot] != 0 && slots[slot] != ~id) {
       slot = (slot + 1) & mask;
     }
