@@ -21,6 +21,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param size the maximum number of hits per group
 record GroupPlan(GroupKey key, int size) {
+  /// The heap for a string in a list, without its characters.
+  private static final int STEP_BYTES = 56;
+
+  /// Returns the heap of the JSON path, whose length the client chooses.
+  long heapBytes() {
+    return key.path().stream().mapToLong(step -> STEP_BYTES + 2L * step.length()).sum();
+  }
+
   /// Returns the plan, or null if the search is not grouped. `group_by_field` takes precedence over
   /// `group_by_fields`.
   static @Nullable GroupPlan parse(

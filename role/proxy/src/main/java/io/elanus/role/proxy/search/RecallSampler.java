@@ -282,11 +282,13 @@ public final class RecallSampler {
     if (count <= 0) {
       return;
     }
+    GroupPlan grouping = plan.grouping();
     // The buffer of the vectors grows by doubling.
     long bytes =
         IntStream.range(0, count).mapToLong(q -> 2L * plan.queries().dataBytesAt(q)).sum()
             + count * hitBytes
             + 2L * plan.filter().text().length()
+            + (grouping == null ? 0 : grouping.heapBytes())
             + (long) PARTITION_BYTES * plan.options().partitions().size()
             + SharedStrings.heapBytes(plan.options().params());
     if (!bytesByUser.hasRoom(group.user(), bytes, maxQueuedBytes)) {
