@@ -109,8 +109,9 @@ def assert_stores_are_closed(processes):
 
 def test_nodes_keep_their_rows_in_the_bucket_and_roles_split_off(tmp_path, monkeypatch):
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
+    monkeypatch.delenv("HF_ENDPOINT", raising=False)
     cached = shutil.copytree(ROOT / "test/testkit/src/main/resources/io/elanus/testkit/models/embedder",
-                             tmp_path / "elanus/models/huggingface.co/a+tiny")
+                             tmp_path / "elanus/models/https%3A%2F%2Fhuggingface.co/a+tiny")
     with Launcher(tmp_path, "--nodes", "2") as nodes:
         assert len(nodes.pids()) == 4 and {"etcd", "node-1", "node-2"} < set(nodes.processes())
         assert_stores_are_closed(nodes.processes())

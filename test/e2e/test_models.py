@@ -88,6 +88,8 @@ def test_a_model_comes_through_a_proxy_from_a_mirror_once_per_user(tmp_path):
         second.run("models", "install")
         assert second.json("search", "terms", "patent")
         assert "HTTPS_PROXY" in second.run("models", "install", "a/other", status=1).stderr
+    with standalone(tmp_path / "third", environment=environment | {"HF_ENDPOINT": "http://other.invalid"}) as third:
+        assert "from http://other.invalid" in third.run("models", "install", "a/tiny", status=1).stderr
 
 
 def test_only_documents_with_the_default_model_are_ranked_by_scores(tmp_path):

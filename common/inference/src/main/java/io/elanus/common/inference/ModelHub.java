@@ -11,7 +11,9 @@ import java.net.ProxySelector;
 import java.net.SocketAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.net.URLEncoder;
 import java.net.http.HttpClient;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -62,11 +64,13 @@ final class ModelHub extends ProxySelector {
   }
 
   /// Returns where the user's servers cache the model `name`, if the user has a home directory.
+  /// Each [address][#address] has its own directory, because hubs and mirrors may have different
+  /// files under one name.
   Optional<Path> cacheOf(String name) {
     String cache =
         variable("XDG_CACHE_HOME")
             .orElse(variable("HOME").orElse(System.getProperty("user.home")) + "/.cache");
-    String hub = configured.replaceFirst("^https://", "").replaceAll("[^\\w.-]", "_");
+    String hub = URLEncoder.encode(address(), StandardCharsets.UTF_8);
     return Optional.of(Path.of(cache, "elanus/models", hub, name.replace('/', '+')))
         .filter(Path::isAbsolute);
   }
