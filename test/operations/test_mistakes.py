@@ -1,5 +1,6 @@
 """Commands that delete or replace something: on the wrong server, on an empty source, with too few grants, twice at once, and killed."""
 import contextlib
+import re
 import shutil
 import signal
 import subprocess
@@ -225,6 +226,50 @@ def test_neither_an_overtaken_backup_nor_an_old_directory_damages_a_location(tmp
         assert "within the data directory" in server.run("backup", "--to", server.data / "objects/nightly", status=2).stderr
     with standalone(tmp_path / "copy") as copy:
         assert "another copy" in copy.run(*nightly, status=1).stderr
+
+
+def test_keep_retains_the_last_backup_with_rows_of_each_collection(tmp_path):
+    def nightly():
+        result = server.run("backup", "--to", location, "--keep", 1)
+        return {name: rows.split(", ") for name, rows in re.findall(r"keeping (\S+), because it is the last backup with rows of ([^;]+)", result.stderr)}
+
+    def latest():
+        return server.run("restore", "--from", location, "--list").stdout.split()[-1]
+
+    location = tmp_path / "nightly"
+    with standalone(tmp_path / "server") as server:
+        for name in "deleted", "expired", "recreated", "partly", "dropped":
+            server.rest("collections/create", collectionName=name, dimension=2)
+            server.rest("entities/insert", collectionName=name, data=[{"id": key, "vector": [1, key]} for key in range(3)])
+        assert nightly() == {}
+        first = latest()
+        server.rest("entities/delete", collectionName="deleted", filter="id >= 0")
+        server.rest("collections/rename", collectionName="deleted", newCollectionName="renamed")
+        server.rest("entities/delete", collectionName="partly", filter="id >= 1")
+        server.rest("collections/alter_properties", collectionName="expired", properties={"collection.ttl.seconds": "1"})
+        server.rest("collections/drop", collectionName="recreated")
+        server.rest("collections/create", collectionName="recreated", dimension=2)
+        wait_for("the rows to expire", lambda: not server.rows("expired"))
+        assert sorted(nightly()[first]) == ["default.deleted", "default.expired", "default.recreated"]
+        second = latest()
+
+        # An emptied collection does not hide that all others are gone.
+        for name in "expired", "recreated", "partly", "dropped":
+            server.rest("collections/drop", collectionName=name)
+        nightly()
+        kept = nightly()
+        assert kept.keys() == {first, second} and sorted(kept[second]) == ["default.dropped", "default.partly"]
+
+        server.rest("entities/insert", collectionName="renamed", data=[{"id": 1, "vector": [1, 1]}])
+        assert nightly() == {} and len(list((location / "backup-manifests").iterdir())) == 1
+
+
+def test_the_log_warns_while_the_public_password_works(server, empty):
+    def warnings(of):
+        return "".join(log.read_text() for log in of.data.glob("logs/*.log")).count("publicly known default password")
+
+    wait_for("the warning", lambda: warnings(server))
+    assert warnings(empty) == 0
 
 
 def test_a_server_needs_the_channels_of_its_collections(tmp_path):

@@ -128,7 +128,9 @@ class ModuleGraphTest {
                   // A restore acts as the primary of an initial copy.
                   "wire/core",
                   "engine/segment",
-                  "role/coord")));
+                  "role/coord",
+                  // Pruning finds the live rows of a backup as a compaction would.
+                  "role/data")));
 
   private static Set<String> roleDependencies(String... additional) {
     Set<String> allowed = new TreeSet<>(Set.of("base", "wire/core", "common/ingest"));

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -51,13 +52,31 @@ public final class BackupLocation {
   }
 
   /// The server could delete the files as orphans, and they would be lost together with it.
-  private static void rejectInDataDirectory(Path location) {
-    for (Path each = location.toAbsolutePath().normalize(); each != null; each = each.getParent()) {
-      if (Files.isRegularFile(each.resolve("FORMAT")) && Files.isDirectory(each.resolve("meta"))) {
-        throw new UsageException(
-            location + " is within the data directory " + each + "; choose a location outside it");
+  private static void rejectInDataDirectory(Path location) throws IOException {
+    for (Path each = realPathOf(location); each != null; each = each.getParent()) {
+      // A part of a data directory may have been moved elsewhere and linked.
+      Path consent = each.resolve(LinkCheck.CONSENT);
+      Path owner = Files.isRegularFile(consent) ? Path.of(Files.readString(consent).strip()) : each;
+      for (Path candidate : List.of(each, owner)) {
+        if (Files.isRegularFile(candidate.resolve("FORMAT"))
+            && Files.isDirectory(candidate.resolve("meta"))) {
+          throw new UsageException(
+              "%s is within the data directory %s; choose a location outside it"
+                  .formatted(location, candidate));
+        }
       }
     }
+  }
+
+  /// Resolves the symbolic links in a path whose last elements may not exist yet.
+  private static Path realPathOf(Path path) throws IOException {
+    Path absolute = path.toAbsolutePath();
+    Path real = Objects.requireNonNull(absolute.getRoot());
+    for (Path name : absolute) {
+      Path next = real.resolve(name).normalize();
+      real = Files.exists(next) ? next.toRealPath() : next;
+    }
+    return real;
   }
 
   private static ObjectStore openBucket(String location, Map<String, String> environment)

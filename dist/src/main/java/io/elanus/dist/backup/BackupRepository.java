@@ -13,7 +13,6 @@ import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.replication.BackupLayout;
 import io.elanus.role.coord.replication.FileCopy;
 import io.elanus.wire.codec.WireJson;
-import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.BackupManifest;
 import java.math.BigInteger;
@@ -191,9 +190,7 @@ public final class BackupRepository {
 
   /// Deletes the backups before the `count` that end with `own`, and the files that only they or
   /// interrupted backups have. It keeps those of other servers, later ones, which belong to
-  /// concurrent runs, and the latest that has a collection which `own` omits, or rows if `own` has
-  /// none. It also keeps the last backup of the server from which this one was restored, if `own`
-  /// lacks one of its collections: the restore may have been a drill.
+  /// concurrent runs, and those that [BackupRetention] requires, which it names.
   public void prune(String own, int count, Terminal terminal) {
     BackupManifest manifest = read(own);
     // In this order, each file of a concurrent backup is unlisted, or its marker or its manifest is
@@ -201,22 +198,17 @@ public final class BackupRepository {
     List<ObjectStat> files = store.list(BackupLayout.FILES);
     boolean keepsFiles = fenceEarlier(manifest.ts());
     List<String> line = history().endingWith(own);
-    Set<String> missing = new HashSet<>(manifest.omitted());
-    boolean lacksRows = true;
+    BackupRetention retention = new BackupRetention(store, manifest);
     List<String> obsolete = new ArrayList<>();
-    for (int i = 0; i < line.size(); i++) {
-      boolean fillsGap = !missing.isEmpty() && missing.removeAll(collectionsOf(line.get(i)));
-      boolean hasLastRows = lacksRows && !read(line.get(i)).segments().isEmpty();
-      lacksRows &= !hasLastRows;
-      if (i >= count && hasLastRows) {
+    for (int i = 1; i < line.size(); i++) {
+      String name = line.get(i);
+      List<String> reasons = retention.reasonsToKeep(name, read(name));
+      if (i >= count && reasons.isEmpty()) {
+        obsolete.add(name);
+      } else if (i >= count) {
         terminal.note(
-            "elanus: keeping " + line.get(i) + ", because the later backups have no rows");
-      } else if (i >= count && isIncompletelyContinued(line.get(i), own, manifest)) {
-        terminal.note(
-            "elanus: keeping %s, because it has collections that this restored server lacks; if they are not needed, delete that file in %s"
-                .formatted(line.get(i), BackupLayout.MANIFESTS));
-      } else if (i >= count && !fillsGap) {
-        obsolete.add(line.get(i));
+            "elanus: keeping %s, because it %s; if it is not needed, delete %s in the location, and the next --keep removes its files"
+                .formatted(name, String.join(" and ", reasons), BackupLayout.MANIFESTS + name));
       }
     }
     Set<String> needed = new HashSet<>();
@@ -237,23 +229,6 @@ public final class BackupRepository {
         store.delete(object.key());
       }
     }
-  }
-
-  private boolean isIncompletelyContinued(String backup, String own, BackupManifest manifest) {
-    BackupManifest.Origin origin = manifest.origin();
-    return origin != null
-        && new HybridTs(timestampOf(backup).longValue()).equals(origin.predecessorTs())
-        && !collectionsOf(own).containsAll(collectionsOf(backup));
-  }
-
-  private Set<String> collectionsOf(String backup) {
-    Set<String> names = new HashSet<>();
-    for (Message definition : BackupLayout.decode(read(backup).definitions())) {
-      if (definition instanceof Message.CreateCollection create) {
-        names.add(create.collection().qualifiedName());
-      }
-    }
-    return names;
   }
 
   private static String digestOf(String key) {

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,5 +29,24 @@ class BackupLocationTest {
 
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(location)))
         .isEqualTo("rwx------");
+  }
+
+  @Test
+  void rejectsEveryPathIntoADataDirectory(@TempDir Path root) throws IOException {
+    Path data = root.resolve("data");
+    Files.createDirectories(data.resolve("meta"));
+    Files.createFile(data.resolve("FORMAT"));
+    Files.createSymbolicLink(root.resolve("link"), data.resolve("meta"));
+    Path moved = Files.createDirectory(root.resolve("moved"));
+    Files.writeString(moved.resolve(".elanus-owner"), data.toRealPath() + "\n");
+    Files.createSymbolicLink(data.resolve("objects"), moved);
+
+    for (String location :
+        List.of("link", "link/a/b", "link/../a", "new/../link/a", "data/objects/a", "moved/a")) {
+      assertThatThrownBy(
+              () -> BackupLocation.open(root + "/" + location, Map.of(), /* create= */ true))
+          .as(location)
+          .hasMessageContaining("within the data directory");
+    }
   }
 }
