@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.elanus.server.embedded.Elanus;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
+import io.elanus.wire.proto.newer.SnapshotsGrpc;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
@@ -25,8 +26,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -124,10 +127,15 @@ class AuthorizationIT {
   private static String rpc(String user, String name, Map<String, ?> fields) {
     var method =
         (MethodDescriptor<Message, Message>)
-            MilvusServiceGrpc.getServiceDescriptor().getMethods().stream()
+            Stream.of(
+                    MilvusServiceGrpc.getServiceDescriptor(), SnapshotsGrpc.getServiceDescriptor())
+                .flatMap(service -> service.getMethods().stream())
                 .filter(each -> name.equals(each.getBareMethodName()))
-                .findAny()
-                .orElseThrow();
+                .findFirst()
+                .orElseThrow()
+                .toBuilder()
+                .setFullMethodName(MilvusServiceGrpc.SERVICE_NAME + "/" + name)
+                .build();
     Message.Builder request = method.parseRequest(InputStream.nullInputStream()).toBuilder();
     for (var field : request.getDescriptorForType().getFields()) {
       Object value = fields.get(field.getName().replace("_", "").toLowerCase(Locale.ROOT));
@@ -307,5 +315,120 @@ class AuthorizationIT {
                 .body())
         .contains("old password not correct");
     ok("rotor:second", "collections/list", "");
+  }
+
+  /// Creates a database with the collection `prices`, which has the row 7, and a user of the same
+  /// name. Each grant is `PRIVILEGE COLLECTION`, optionally followed by another database.
+  private static String scene(String db, String... grants) {
+    ok(ROOT, "databases/create", "'dbName':'%s'".formatted(db));
+    ok(ROOT, "collections/create", in(db, "prices") + ",'dimension':2");
+    ok(ROOT, "entities/insert", in(db, "prices") + ",'data':[{'id':7,'vector':[1,1]}]");
+    ok(ROOT, "users/create", "'userName':'%s','password':'secret'".formatted(db));
+    ok(ROOT, "roles/create", "'roleName':'%s'".formatted(db));
+    ok(ROOT, "users/grant_role", "'userName':'%1$s','roleName':'%1$s'".formatted(db));
+    Stream.of(grants).forEach(grant -> grant(db, grant));
+    return db + ":secret";
+  }
+
+  private static void grant(String db, String grant) {
+    String[] words = (grant + " " + db).split(" ", -1);
+    ok(
+        ROOT,
+        "roles/grant_privilege_v2",
+        in(words[2], words[1]) + ",'roleName':'%s','privilege':'%s'".formatted(db, words[0]));
+  }
+
+  private static String in(String db, String collection) {
+    return "'dbName':'%s','collectionName':'%s'".formatted(db, collection);
+  }
+
+  @Test
+  void replacementPassesNoAliasOrSnapshotToOtherUsers() {
+    String db = "replacing";
+    String user = scene(db, "DatabaseAdmin *", "CollectionReadOnly prices", "CollectionAdmin mine");
+    ok(ROOT, "collections/create", in(db, "mine") + ",'dimension':2");
+    String replace = in(db, "mine") + ",'successorName':'prices'";
+    String alias = in(db, "prices") + ",'aliasName':'live'";
+    String snapshot = in(db, "prices") + ",'snapshotName':'before'";
+
+    ok(ROOT, "aliases/create", alias);
+    assertThat(post(user, "", "collections/replace", replace).body()).contains("has aliases");
+    ok(ROOT, "aliases/drop", alias);
+    ok(ROOT, "jobs/snapshot/create", snapshot);
+    assertThat(post(user, "", "collections/replace", replace).body()).contains("snapshots");
+    ok(ROOT, "jobs/snapshot/drop", snapshot);
+    ok(user, "collections/replace", replace);
+  }
+
+  @Test
+  void replacementRequiresThePrivilegeToDefineACollection() {
+    String db = "defining";
+    String user = scene(db, "DropCollection *", "Query prices", "Insert mine");
+    ok(ROOT, "collections/create", in(db, "mine") + ",'dimension':2");
+    String replace = in(db, "mine") + ",'successorName':'prices'";
+
+    assertDenied(user, "collections/replace", replace);
+    grant(db, "CreateCollection *");
+    ok(user, "collections/replace", replace);
+  }
+
+  @Test
+  void renameOpensNoMoreThanACopyWould() {
+    String db = "renaming";
+    String user = scene(db, "RenameCollection * *", "CollectionAdmin mine");
+    String rename = in(db, "prices") + ",'newCollectionName':'mine'";
+    String alias = in(db, "prices") + ",'aliasName':'live'";
+
+    assertDenied(user, "collections/rename", rename);
+    grant(db, "Query prices");
+    assertDenied(user, "collections/rename", rename);
+    grant(db, "DatabaseAdmin *");
+    ok(ROOT, "aliases/create", alias);
+    assertThat(post(user, "", "collections/rename", rename).body()).contains("has aliases");
+    // No grant covers this name, so the alias may follow.
+    ok(user, "collections/rename", in(db, "prices") + ",'newCollectionName':'costs'");
+    ok(ROOT, "aliases/drop", alias);
+    ok(user, "collections/rename", in(db, "costs") + ",'newCollectionName':'mine'");
+  }
+
+  @Test
+  void moveToAnotherDatabaseGrantsNothingThere() {
+    String db = "moving";
+    ok(ROOT, "databases/create", "'dbName':'home'");
+    String user = scene(db, "RenameCollection * *", "CollectionReadOnly * home");
+    String move = in(db, "prices") + ",'newDbName':'home','newCollectionName':'prices'";
+
+    assertDenied(user, "collections/rename", move);
+    ok(ROOT, "privilege_groups/create", "'privilegeGroupName':'wide'");
+    ok(
+        ROOT,
+        "privilege_groups/add_privileges_to_group",
+        "'privilegeGroupName':'wide','privileges':['DropCollection']");
+    grant(db, "wide prices");
+    assertThat(post(ROOT, "", "collections/rename", move).body())
+        .contains("privileges on its database");
+  }
+
+  @Test
+  void restoreOpensNoRowsThatTheCallerCannotRead() {
+    String db = "restoring";
+    String user = scene(db, "RestoreSnapshot prices", "CreateCollection *", "Query mine");
+    ok(ROOT, "jobs/snapshot/create", in(db, "prices") + ",'snapshotName':'before'");
+    Function<String, String> restore =
+        target ->
+            rpc(
+                user,
+                "RestoreSnapshot",
+                Map.of(
+                    "name", "before",
+                    "dbname", db,
+                    "collectionname", "prices",
+                    "targetdbname", db,
+                    "targetcollectionname", target));
+
+    assertThat(restore.apply("mine")).contains("PERMISSION_DENIED");
+    assertThat(restore.apply("copy")).contains("job_id");
+    grant(db, "Query prices");
+    assertThat(restore.apply("mine")).contains("job_id");
   }
 }

@@ -1,9 +1,12 @@
 package io.elanus.wire.access;
 
 import io.elanus.wire.meta.PrivilegeGroupMeta;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.proto.common.ObjectPrivilege;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -217,6 +220,30 @@ public final class Privileges {
     return COLLECTION_SCOPED.contains(privilege)
         || COLLECTION_ADMIN.contains(privilege)
         || privilege.equals(RENAME_COLLECTION);
+  }
+
+  /// Returns whether a privilege allows changing a database or the set of its collections.
+  public static boolean changesDatabase(String privilege) {
+    return levelOf(privilege) == Level.DATABASE && !DATABASE_READS.contains(privilege);
+  }
+
+  /// Returns the privileges in a group and in the groups that it contains, or none if `name` is not
+  /// a group.
+  public static Set<String> membersOf(String name, RbacMeta rbac) {
+    Set<String> members = new TreeSet<>();
+    Set<String> visited = new TreeSet<>();
+    Deque<String> pending = new ArrayDeque<>(List.of(name));
+    while (!pending.isEmpty()) {
+      String next = pending.pop();
+      PrivilegeGroupMeta group = rbac.group(next);
+      List<String> children = group != null ? group.privileges() : legacyGroup(next);
+      if (children != null && visited.add(next)) {
+        pending.addAll(children);
+      } else if (children == null && !next.equals(name)) {
+        members.add(next);
+      }
+    }
+    return members;
   }
 
   /// Returns the privileges that are granted implicitly with `privilege`.

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.catalog;
 
+import io.elanus.base.error.DbException;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.codec.WireJson;
@@ -123,6 +124,19 @@ public final class RbacCatalog {
       moved.add(new GrantMeta(grant.role(), scope, grant.privilege(), grant.grantor()));
     }
     return AlterAccess.ofGrants(new ChangeSet<>(moved, keys(grantsOn(before))));
+  }
+
+  /// Throws PARAMETER_INVALID if a grant on a collection allows changing its database. It would
+  /// allow the same in the database to which it moves with the collection.
+  public void checkGrantsCanMove(CollectionMeta collection) {
+    for (GrantMeta grant : grantsOn(collection)) {
+      if (Privileges.membersOf(grant.privilege(), current).stream()
+          .anyMatch(Privileges::changesDatabase)) {
+        throw DbException.invalid(
+            "role %s has %s on %s, which includes privileges on its database; revoke it before moving the collection to another one"
+                .formatted(grant.role(), grant.privilege(), collection.qualifiedName()));
+      }
+    }
   }
 
   /// Returns the change that revokes a dropped collection's grants, so that a later collection with

@@ -139,7 +139,7 @@ final class CatalogServiceImpl implements CatalogService {
       case DdlRequest.CreateCollection r -> runner.run(context, r, collections::create);
       case DdlRequest.DropCollection r -> runner.run(context, r, collections::drop);
       case DdlRequest.ReplaceCollection r ->
-          runner.run(context, r, _ -> collections.replace(r, importCoord::lacksRestoredRows));
+          runner.run(context, r, _ -> collections.replace(r, importCoord));
       case DdlRequest.UndropCollection r -> runner.run(context, r, collections::undrop);
       case DdlRequest.PurgeCollection r -> runner.run(context, r, retention::purge);
       case DdlRequest.TruncateCollection r -> runner.run(context, r, collections::truncate);

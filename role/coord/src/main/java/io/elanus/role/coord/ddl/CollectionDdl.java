@@ -18,6 +18,7 @@ import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.catalog.ChannelPlacer;
 import io.elanus.role.coord.context.ClusterVersionStore;
 import io.elanus.role.coord.context.CoordConfig;
+import io.elanus.role.coord.imports.ImportCoord;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.Message.CreateCollection.Restore;
 import io.elanus.wire.meta.ClusterVersion;
@@ -38,7 +39,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Creates, drops, undrops, replaces, truncates and renames collections.
@@ -373,14 +373,14 @@ final class CollectionDdl {
         : drop(new DropCollection(meta.owner().databaseName(), meta.name()));
   }
 
-  DdlPlan replace(DdlRequest.ReplaceCollection request, Predicate<CollectionId> lacksRestoredRows) {
+  DdlPlan replace(DdlRequest.ReplaceCollection request, ImportCoord imports) {
     ClusterVersion.require(ClusterVersion.SUCCESSORS, version.current(), "replacing a collection");
     CollectionMeta old = requireByOwnName(request.database(), request.name());
     CollectionMeta successor = requireByOwnName(request.database(), request.successor());
     if (old.id().equals(successor.id())) {
       throw DbException.invalid("a collection cannot replace itself");
     }
-    if (lacksRestoredRows.test(successor.id())) {
+    if (imports.lacksRestoredRows(successor.id())) {
       throw ImportStatus.restoreIsRunning(successor.qualifiedName());
     }
     if (!catalog.snapshots(old.id()).isEmpty()) {
@@ -388,6 +388,14 @@ final class CollectionDdl {
           "collection "
               + old.name()
               + " has snapshots, which would be dropped with it; drop them first, or use another name");
+    }
+    // The users of the old collection get its rows, and nothing else that leads to or from them.
+    if (!catalog.aliasesOf(successor.id()).isEmpty()
+        || !catalog.snapshots(successor.id()).isEmpty()
+        || imports.hasUndecidedJob(successor.id())) {
+      throw DbException.invalid(
+          "the successor %s has aliases, snapshots or uncommitted imports, which would pass to the users of %s; drop or finish them first"
+              .formatted(successor.name(), old.name()));
     }
     return DdlPlan.change(retention.drop(old).withSuccessor(successor.id()));
   }
@@ -472,6 +480,7 @@ final class CollectionDdl {
           "fail to rename db name, must drop all aliases of this collection before rename");
     }
     if (changesDatabase) {
+      catalog.rbac().checkGrantsCanMove(meta);
       int limit = maxCollectionsOf(target, config.limits().maxCollectionsPerDatabase());
       if (catalog.collectionCountOf(target) >= limit) {
         throw tooManyCollections(target, limit);

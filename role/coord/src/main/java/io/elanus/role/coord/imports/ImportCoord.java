@@ -85,13 +85,16 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   /// @param decided whether its commit or abort has been broadcast. The first decision wins on
   ///   every cluster.
   /// @param restoring the local snapshot that it still reads, if any
-  private record Published(boolean finished, boolean decided, @Nullable Long restoring) {
+  /// @param target its collection, while it is unfinished
+  private record Published(
+      boolean finished, boolean decided, @Nullable Long restoring, @Nullable CollectionId target) {
     Published asDecided() {
-      return new Published(finished, /* decided= */ true, restoring);
+      return new Published(finished, /* decided= */ true, restoring, target);
     }
 
     Published asFinished() {
-      return new Published(/* finished= */ true, decided, /* restoring= */ null);
+      return new Published(
+          /* finished= */ true, decided, /* restoring= */ null, /* target= */ null);
     }
   }
 
@@ -168,7 +171,12 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   private boolean recoverJob(long id, ImportJob job, int storedBytes) {
     if (job.phase().isFinished()) {
       published.put(
-          id, new Published(/* finished= */ true, /* decided= */ false, /* restoring= */ null));
+          id,
+          new Published(
+              /* finished= */ true,
+              /* decided= */ false,
+              /* restoring= */ null,
+              /* target= */ null));
       history.recover(new FinishedJob(job, storedBytes));
       return false;
     }
@@ -214,7 +222,13 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
       backupTargets.add(run.collection());
     }
     Long restoring = source != null && source.exported() == null ? source.snapshotId() : null;
-    published.put(job.id(), new Published(/* finished= */ false, /* decided= */ false, restoring));
+    published.put(
+        job.id(),
+        new Published(
+            /* finished= */ false,
+            /* decided= */ false,
+            restoring,
+            job.request().target().collectionId()));
     return run;
   }
 
@@ -574,6 +588,12 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
         .filter(job -> !job.getValue().finished() && !job.getValue().decided())
         .map(Map.Entry::getKey)
         .toList();
+  }
+
+  /// Returns whether a job of a collection has been neither committed nor aborted.
+  public boolean hasUndecidedJob(CollectionId collection) {
+    return published.values().stream()
+        .anyMatch(job -> collection.equals(job.target()) && !job.decided());
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.LoopThread;
 import io.elanus.role.proxy.api.PermissionDenied;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.cache.CollectionCache;
@@ -265,6 +266,48 @@ public final class Authorizer {
           }
           return allowed;
         });
+  }
+
+  /// A collection, and the operations that its rows would be opened to under another name.
+  record Exposure(CollectionMeta collection, Set<Operation> operations) {}
+
+  /// Finds the operations that the grants on the name `target` would allow someone who may not run
+  /// them on the collection `source`. Excluded are those that the caller may run there, and all if
+  /// the caller may change grants. Returns empty if `source` does not exist.
+  CompletableFuture<Optional<Exposure>> exposure(
+      CallContext context, String database, String source, Caller.Name target) {
+    return lookUp(
+            context,
+            () ->
+                optional(collections.byName(context, database, source))
+                    .thenCombineAsync(
+                        rbacCache.get(context),
+                        (found, rbac) ->
+                            found.map(cached -> exposure(rbac, context, cached.meta(), target)),
+                        LoopThread::offload))
+        .thenApply(Lookup::found);
+  }
+
+  private static Exposure exposure(
+      RbacSnapshot rbac, CallContext context, CollectionMeta source, Caller.Name target) {
+    EffectivePrivileges own = rbac.privilegesOf(context.caller().user());
+    String database = source.owner().databaseName();
+    Set<Operation> gained = rbac.gainedBetween(new Caller.Name(database, source.name()), target);
+    gained.removeIf(operation ->
+        own.allows(operation, database, source.name())
+            || own.allows(Operation.OPERATE_PRIVILEGE, ANY, ANY));
+    return new Exposure(source, gained);
+  }
+
+  /// Returns whether a collection has an alias or a snapshot.
+  CompletableFuture<Boolean> hasAliasOrSnapshot(CallContext context, CollectionMeta meta) {
+    var aliases = new CatalogService.ListAliases(meta.owner().databaseName(), meta.name());
+    var snapshots = new CatalogService.FindSnapshots(meta.id(), /* name= */ "");
+    return catalog
+        .aliases(context, aliases)
+        .thenCombine(
+            catalog.snapshots(context, snapshots),
+            (a, s) -> !a.aliases().isEmpty() || !s.snapshots().isEmpty());
   }
 
   /// Returns whether the caller may query the collection `id`. For a dropped one, that requires the

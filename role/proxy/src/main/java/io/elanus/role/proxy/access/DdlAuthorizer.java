@@ -2,16 +2,21 @@ package io.elanus.role.proxy.access;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.role.proxy.api.DdlDescriptor;
 import io.elanus.role.proxy.api.PermissionDenied;
+import io.elanus.wire.access.Caller;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.access.Privileges;
+import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
+import java.util.Collections;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 
@@ -26,6 +31,8 @@ public record DdlAuthorizer(
     BiFunction<CallContext, Long, CompletableFuture<ImportStatus>> importJobs) {
   private static final int MAX_ATTEMPTS = 8;
   private static final String CREATE_COLLECTION = "CreateCollection";
+
+  private static final Set<Operation> READS = Set.of(Operation.QUERY, Operation.SEARCH);
 
   /// Runs `request` if the caller may, or if authorization is disabled.
   public CompletableFuture<DdlResponse> run(CallContext context, DdlRequest request) {
@@ -80,10 +87,7 @@ public record DdlAuthorizer(
           authorizeAlias(context, r.database(), r.alias(), r.collection());
       case DdlRequest.DropAlias r ->
           authorizer.requireAliasTarget(context, r.database(), r.alias());
-      case DdlRequest.RestoreSnapshot r ->
-          authorizer
-              .requireCollection(context, r.database(), r.collection())
-              .thenCompose(_ -> requireCreateIn(context, r.targetDatabase()));
+      case DdlRequest.RestoreSnapshot r -> authorizeRestore(context, r);
       case DdlRequest.RestoreExternalSnapshot r ->
           authorizer
               .requireCluster(context)
@@ -123,8 +127,34 @@ public record DdlAuthorizer(
     return authorizer
         .requireCollection(context, database, request.name())
         .thenCompose(_ -> authorizer.requireCollection(context, database, request.successor()))
-        .thenCompose(_ -> requireAlso(context, Operation.QUERY, database, request.successor()))
-        .thenCompose(_ -> requireAlso(context, Operation.INSERT, database, request.name()));
+        .thenCompose(
+            _ -> requireCopy(context, database, request.successor(), database, request.name()));
+  }
+
+  /// Requires the privileges to create `target`, copy the rows of `source` to it and drop `source`.
+  private CompletableFuture<Void> requireCopy(
+      CallContext context, String database, String source, String targetDatabase, String target) {
+    return requireAlso(context, Operation.QUERY, database, source)
+        .thenCompose(_ -> requireAlso(context, Operation.DROP_COLLECTION, database, source))
+        .thenCompose(_ -> requireAlso(context, Operation.CREATE_COLLECTION, targetDatabase, target))
+        .thenCompose(_ -> requireAlso(context, Operation.INSERT, targetDatabase, target));
+  }
+
+  /// A caller who may not read the source must not restore it under a name whose grants allow that.
+  private CompletableFuture<Void> authorizeRestore(
+      CallContext context, DdlRequest.RestoreSnapshot request) {
+    String database = request.database();
+    var target = new Caller.Name(request.targetDatabase(), request.target());
+    return authorizer
+        .requireCollection(context, database, request.collection())
+        .thenCompose(_ -> requireCreateIn(context, request.targetDatabase()))
+        .thenCompose(_ -> authorizer.exposure(context, database, request.collection(), target))
+        .thenCompose(exposure ->
+            exposure
+                .filter(found -> !Collections.disjoint(found.operations(), READS))
+                .map(found ->
+                    requireAlso(context, Operation.QUERY, database, found.collection().name()))
+                .orElseGet(Futures::done));
   }
 
   private CompletableFuture<Void> requireAlso(
@@ -141,12 +171,40 @@ public record DdlAuthorizer(
   /// Moving a collection to another database requires the privilege in all databases.
   private CompletableFuture<Void> authorizeRename(
       CallContext context, DdlRequest.RenameCollection request) {
-    return request.newDatabase().isEmpty() || request.newDatabase().equals(request.database())
-        ? authorizer.requireCollection(context, request.database(), request.name())
-        : authorizer.require(
+    String database = request.database();
+    String newDatabase = request.newDatabase().isEmpty() ? database : request.newDatabase();
+    var target = new Caller.Name(newDatabase, request.newName());
+    return authorizer
+        .require(
             context,
             GrantMeta.ANY,
             privileges ->
-                privileges.permits(Privileges.RENAME_COLLECTION, GrantMeta.ANY, GrantMeta.ANY));
+                newDatabase.equals(database)
+                    || privileges.permits(
+                        Privileges.RENAME_COLLECTION, GrantMeta.ANY, GrantMeta.ANY))
+        .thenCompose(_ -> authorizer.requireCollection(context, database, request.name()))
+        .thenCompose(_ -> authorizer.exposure(context, database, request.name(), target))
+        .thenCompose(exposure ->
+            exposure
+                .filter(found -> !found.operations().isEmpty())
+                .map(found -> authorizeExposure(context, found, newDatabase, request.newName()))
+                .orElseGet(Futures::done));
+  }
+
+  /// A rename that brings a collection under wider grants is treated like a replacement: the caller
+  /// must be able to do the same with a copy, which would have no aliases or snapshots.
+  private CompletableFuture<Void> authorizeExposure(
+      CallContext context, Authorizer.Exposure exposure, String newDatabase, String newName) {
+    CollectionMeta meta = exposure.collection();
+    String database = meta.owner().databaseName();
+    return requireCopy(context, database, meta.name(), newDatabase, newName)
+        .thenCompose(_ -> authorizer.hasAliasOrSnapshot(context, meta))
+        .thenAccept(has -> {
+          if (has) {
+            throw DbException.invalid(
+                "%s has aliases or snapshots, which the grants on %s would open to other users; drop them first"
+                    .formatted(meta.name(), newName));
+          }
+        });
   }
 }

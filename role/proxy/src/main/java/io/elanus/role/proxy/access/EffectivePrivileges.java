@@ -4,11 +4,11 @@ import io.elanus.wire.access.Operation;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.GrantMeta;
-import io.elanus.wire.meta.PrivilegeGroupMeta;
 import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.RoleMeta;
 import io.elanus.wire.meta.UserMeta;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -49,7 +49,12 @@ final class EffectivePrivileges {
   }
 
   static EffectivePrivileges of(UserMeta user, RbacMeta rbac) {
-    Set<String> roles = new TreeSet<>(user.roles());
+    return of(user.roles(), rbac);
+  }
+
+  /// Returns the privileges of a user who has `ownRoles` besides `public`.
+  static EffectivePrivileges of(Collection<String> ownRoles, RbacMeta rbac) {
+    Set<String> roles = new TreeSet<>(ownRoles);
     roles.add(RoleMeta.PUBLIC);
     EffectivePrivileges result = new EffectivePrivileges(roles);
     List<GrantMeta> defaults = new ArrayList<>();
@@ -115,27 +120,16 @@ final class EffectivePrivileges {
           new Permission(
               name, Privileges.isClusterWide(name) ? ANY : scope.database(), scope.object()));
     } else {
-      addMember(name, scope, rbac, new TreeSet<>());
+      Privileges.membersOf(name, rbac).forEach(member -> addMember(member, scope));
     }
   }
 
-  /// Expands a privilege group recursively; `visitedGroups` breaks cycles. If the group is granted
-  /// on a collection, its database-level privileges apply to that collection's database.
-  private void addMember(
-      String name, GrantMeta.Scope scope, RbacMeta rbac, Set<String> visitedGroups) {
-    PrivilegeGroupMeta group = rbac.group(name);
-    List<String> legacyMembers = Privileges.legacyGroup(name);
-    if (group != null) {
-      if (visitedGroups.add(name)) {
-        group.privileges().forEach(member -> addMember(member, scope, rbac, visitedGroups));
-      }
-    } else if (legacyMembers != null) {
-      legacyMembers.forEach(member -> addMember(member, scope, rbac, visitedGroups));
-    } else {
-      boolean isGlobal =
-          Privileges.typeOf(name).equals(Privileges.GLOBAL) && !Privileges.isPerCollection(name);
-      permissions.add(new Permission(name, scope.database(), isGlobal ? ANY : scope.object()));
-    }
+  /// Adds a member of a group. If the group is granted on a collection, its database-level
+  /// privileges apply to that collection's database.
+  private void addMember(String name, GrantMeta.Scope scope) {
+    boolean isGlobal =
+        Privileges.typeOf(name).equals(Privileges.GLOBAL) && !Privileges.isPerCollection(name);
+    permissions.add(new Permission(name, scope.database(), isGlobal ? ANY : scope.object()));
   }
 
   /// A collection is visible to users with a grant on it or on everything in its database.
