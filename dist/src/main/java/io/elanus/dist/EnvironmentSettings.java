@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /// The settings that environment variables specify.
@@ -15,7 +16,7 @@ import java.util.regex.Pattern;
 /// The variable of a key is `ELANUS_` followed by the key in upper case, with underscores for dots
 /// and without a leading `elanus.`. As in Milvus, underscores are not significant, so words can be
 /// separated by them. Under a wildcard key they do stand for dots, and two of them for one
-/// underscore. An empty variable counts as unset, so that `NAME=$UNSET` cannot clear a password.
+/// underscore.
 ///
 /// @param values the settings by key
 /// @param unknown the names of the `ELANUS_` variables that mean nothing
@@ -40,7 +41,10 @@ record EnvironmentSettings(Map<String, String> values, Set<String> unknown) {
           "\\w+_(SERVICE_(HOST|PORT\\w*)=|PORT_\\d+_(TCP|UDP|SCTP)\\w*=|PORT=(tcp|udp|sctp)://)");
 
   /// Selects the variables of `environment` that name one of `keys`.
-  static EnvironmentSettings read(Map<String, String> environment, Set<String> keys) {
+  ///
+  /// @param keepsEmpty selects the keys for which an empty variable counts. Others are ignored.
+  static EnvironmentSettings read(
+      Map<String, String> environment, Set<String> keys, Predicate<String> keepsEmpty) {
     Map<String, String> prefixed = new HashMap<>();
     Map<String, String> unprefixed = new HashMap<>();
     for (String key : keys) {
@@ -53,17 +57,23 @@ record EnvironmentSettings(Map<String, String> values, Set<String> unknown) {
     Set<String> unknown = new TreeSet<>();
     new TreeMap<>(environment)
         .forEach((name, value) -> {
-          if (value.isEmpty()
-              || NOT_A_SETTING.matcher(name).matches()
+          if (NOT_A_SETTING.matcher(name).matches()
               || SERVICE_LINK.matcher(name + "=" + value).lookingAt()) {
             return;
           }
-          if (name.startsWith(PREFIX)) {
-            Optional.ofNullable(prefixed.get(normalize(name)))
-                .or(() -> keyUnderWildcard(name, keys))
-                .ifPresentOrElse(key -> values.put(key, value), () -> unknown.add(name));
-          } else if (unprefixed.containsKey(normalize(name))) {
-            values.putIfAbsent(unprefixed.get(normalize(name)), value);
+          boolean isPrefixed = name.startsWith(PREFIX);
+          String key =
+              isPrefixed
+                  ? Optional.ofNullable(prefixed.get(normalize(name)))
+                      .or(() -> keyUnderWildcard(name, keys))
+                      .orElse(null)
+                  : unprefixed.get(normalize(name));
+          if (key == null) {
+            if (isPrefixed && !value.isEmpty()) {
+              unknown.add(name);
+            }
+          } else if (!value.isEmpty() || keepsEmpty.test(key)) {
+            values.merge(key, value, (earlier, later) -> isPrefixed ? later : earlier);
           }
         });
     return new EnvironmentSettings(values, unknown);

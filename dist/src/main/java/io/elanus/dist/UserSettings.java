@@ -2,6 +2,7 @@ package io.elanus.dist;
 
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.ConfigBinder.Setting;
+import io.elanus.base.config.Key;
 import io.elanus.base.config.Settings;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.time.SystemClock;
@@ -21,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -70,9 +72,12 @@ record UserSettings(Settings settings, Set<String> ignored) {
   /// warning in the file, which may have been written for Milvus, and in the environment, which
   /// other programs share.
   static UserSettings merge(ServerKind kind, ServerOptions options) throws StartupException {
-    Set<String> known = ConfigBinder.knownKeys(declared(kind));
+    List<Setting> declared = declared(kind);
+    Set<String> known = ConfigBinder.knownKeys(declared);
+    Predicate<String> keepsEmpty =
+        key -> declared.stream().anyMatch(setting -> setting.emptyOf(key) != Key.Empty.UNSET);
     Settings fromFile =
-        options.config() == null ? Settings.EMPTY : ConfigFile.read(options.config());
+        options.config() == null ? Settings.EMPTY : ConfigFile.read(options.config(), keepsEmpty);
     Set<String> unknown = Settings.of(options.overrides()).unknownKeys(known);
     if (!unknown.isEmpty()) {
       throw new StartupException(
@@ -92,7 +97,8 @@ record UserSettings(Settings settings, Set<String> ignored) {
               + String.join(", ", shown)
               + (others > 0 ? " and " + others + " more (all are in the log)" : ""));
     }
-    EnvironmentSettings environment = EnvironmentSettings.read(options.environment(), known);
+    EnvironmentSettings environment =
+        EnvironmentSettings.read(options.environment(), known, keepsEmpty);
     if (!environment.unknown().isEmpty()) {
       ignored.addAll(environment.unknown());
       Main.printMessage(

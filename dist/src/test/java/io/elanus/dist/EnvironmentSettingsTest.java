@@ -20,7 +20,7 @@ class EnvironmentSettingsTest {
       ConfigBinder.knownKeys(UserSettings.declared(ServerKind.CLUSTER));
 
   private static EnvironmentSettings read(Map<String, String> environment) {
-    return EnvironmentSettings.read(environment, KEYS);
+    return EnvironmentSettings.read(environment, KEYS, _ -> false);
   }
 
   @Test
@@ -30,11 +30,6 @@ class EnvironmentSettingsTest {
       assertThat(read(Map.of(EnvironmentSettings.variableOf(key), "v")).values())
           .containsExactly(entry(key, "v"));
     }
-  }
-
-  @Test
-  void ignoresEmptyVariable() {
-    assertThat(read(Map.of("ELANUS_COMMON_SECURITY_DEFAULTROOTPASSWORD", "")).values()).isEmpty();
   }
 
   @ParameterizedTest

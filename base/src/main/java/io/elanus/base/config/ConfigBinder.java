@@ -130,7 +130,10 @@ public final class ConfigBinder {
     public Object read(Settings settings) {
       if (type == Map.class) {
         // The prefix is the key without its trailing '*'.
-        return settings.withPrefixRemoved(key.value().substring(0, key.value().length() - 1));
+        String prefix = key.value().substring(0, key.value().length() - 1);
+        Map<String, String> entries = settings.withPrefixRemoved(prefix);
+        entries.forEach((name, value) -> checkNotEmpty(prefix + name, value));
+        return entries;
       }
       @Nullable String text = settings.get(key.value());
       for (String alias : key.aliases()) {
@@ -138,12 +141,31 @@ public final class ConfigBinder {
           text = settings.get(alias);
         }
       }
+      if (text != null) {
+        checkNotEmpty(key.value(), text);
+      }
       String effective = text == null ? key.defaultValue() : text.strip();
       Object value = parse(key, type, effective);
       if (!min().isEmpty() && !isInRange(value)) {
         throw DbException.invalid("setting " + key.value(), range(), effective);
       }
       return value;
+    }
+
+    /// Returns what an empty value of the key `name` means to this setting.
+    public Key.Empty emptyOf(String name) {
+      boolean isOwn =
+          type == Map.class
+              ? name.regionMatches(true, 0, key.value(), 0, key.value().length() - 1)
+                  && name.toLowerCase(Locale.ROOT).endsWith(".enable")
+              : name.equalsIgnoreCase(key.value());
+      return isOwn ? key.empty() : Key.Empty.UNSET;
+    }
+
+    private void checkNotEmpty(String name, String value) {
+      if (value.isBlank() && emptyOf(name) == Key.Empty.REJECTED) {
+        throw Settings.empty(name);
+      }
     }
 
     private boolean isInRange(Object value) {

@@ -13,6 +13,12 @@ record GeneratedKey(String value, String defaultValue, String doc, String unit, 
     return new String[0];
   }
 
+  /// The generated settings are limits, which are off by default.
+  @Override
+  public Empty empty() {
+    return Empty.REJECTED;
+  }
+
   @Override
   public Class<Key> annotationType() {
     return Key.class;

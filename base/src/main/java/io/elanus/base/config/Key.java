@@ -34,4 +34,21 @@ public @interface Key {
 
   /// Alternative names, which are tried in order if [#value] is not set.
   String[] aliases() default {};
+
+  /// What an empty value means. An unset shell variable or template parameter produces one.
+  Empty empty() default Empty.UNSET;
+
+  /// The meanings of an empty value.
+  enum Empty {
+    /// An empty variable or a YAML key without a value is ignored, so the default applies. Only for
+    /// settings whose default is safe.
+    UNSET,
+
+    /// The record receives the empty string from every source, and interprets or rejects it.
+    KEPT,
+
+    /// It is an error, because the default is a public secret or lacks a protection. Under a
+    /// wildcard key, this applies to the switches, whose names end with `.enable`.
+    REJECTED
+  }
 }

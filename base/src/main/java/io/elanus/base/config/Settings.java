@@ -80,4 +80,11 @@ public final class Settings {
   public static DbException invalid(String key, String expected, String actual) {
     return invalid(key, "expected " + expected + ", got '" + actual + "'");
   }
+
+  /// Returns the error for a setting that is empty but needs a value.
+  public static DbException empty(String key) {
+    return invalid(
+        key,
+        "must not be empty; check that its variable is set, and quote a YAML value that starts with # or &");
+  }
 }

@@ -10,6 +10,7 @@ public record AccessLogConfig(Output output, Formats formats) {
   public record Output(
       @Key(
               value = "proxy.accessLog.enable",
+              empty = Key.Empty.REJECTED,
               defaultValue = "false",
               doc = "Whether to write an access log line for every client request.")
           boolean enabled,

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
@@ -20,11 +21,12 @@ import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 public final class ConfigFile {
   private ConfigFile() {}
 
-  /// Returns the settings in `file`. Lists become comma-separated strings, and null values are
-  /// omitted.
+  /// Returns the settings in `file`. Lists become comma-separated strings.
   ///
+  /// @param keepsEmpty selects the keys that get the empty string if they have no value. Others are
+  ///   then omitted.
   /// @throws StartupException if the file is unreadable or is not a YAML mapping
-  public static Settings read(Path file) throws StartupException {
+  public static Settings read(Path file, Predicate<String> keepsEmpty) throws StartupException {
     Map<String, String> flat = new TreeMap<>();
     try (InputStream in = Files.newInputStream(file)) {
       Object root =
@@ -34,7 +36,7 @@ public final class ConfigFile {
         if (!(root instanceof Map<?, ?> map)) {
           throw new StartupException(file + " must contain a YAML mapping", null);
         }
-        flatten("", map, flat);
+        flatten("", map, keepsEmpty, flat);
       }
     } catch (NoSuchFileException e) {
       throw new StartupException("config file " + file + " does not exist", e);
@@ -59,17 +61,24 @@ public final class ConfigFile {
     return String.valueOf(e.getMessage()).lines().findFirst().orElse("");
   }
 
-  private static void flatten(String prefix, Map<?, ?> map, Map<String, String> out) {
+  private static void flatten(
+      String prefix, Map<?, ?> map, Predicate<String> keepsEmpty, Map<String, String> out) {
     map.forEach((key, value) -> {
       String name = prefix.isEmpty() ? String.valueOf(key) : prefix + "." + key;
-      put(name, value, out);
+      put(name, value, keepsEmpty, out);
     });
   }
 
-  private static void put(String name, @Nullable Object value, Map<String, String> out) {
+  private static void put(
+      String name, @Nullable Object value, Predicate<String> keepsEmpty, Map<String, String> out) {
+    // A mapping in place of a value, such as an unexpanded {parameter}, is no value either.
+    if ((value == null || value instanceof Map) && keepsEmpty.test(name)) {
+      out.put(name, "");
+      return;
+    }
     switch (value) {
       case null -> {}
-      case Map<?, ?> nested -> flatten(name, nested, out);
+      case Map<?, ?> nested -> flatten(name, nested, keepsEmpty, out);
       case Collection<?> list ->
           out.put(name, String.join(",", list.stream().map(String::valueOf).toList()));
       default -> out.put(name, value.toString());

@@ -22,6 +22,7 @@ public record ServerConfig(
         String managementBind,
     @Key(
             value = "elanus.management.tlsMode",
+            empty = Key.Empty.REJECTED,
             min = "0",
             max = "2",
             defaultValue = "0",

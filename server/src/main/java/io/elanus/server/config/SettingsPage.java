@@ -105,6 +105,9 @@ public final class SettingsPage {
     return "Default: "
         + (key.defaultValue().isEmpty() ? "empty" : "`" + key.defaultValue() + "`")
         + (key.unit().isEmpty() ? "" : " · Unit: " + key.unit())
-        + (setting.range().isEmpty() ? "" : " · Values: " + setting.range());
+        + (setting.range().isEmpty() ? "" : " · Values: " + setting.range())
+        + (setting.emptyOf(key.value()) == Key.Empty.REJECTED
+            ? " · An empty value is an error"
+            : "");
   }
 }

@@ -7,6 +7,7 @@ import io.elanus.base.error.DbException;
 public record InternalAuthConfig(
     @Key(
             value = "elanus.cluster.secret",
+            empty = Key.Empty.REJECTED,
             defaultValue = "",
             doc =
                 "Secret of at least 16 characters that all processes of a cluster share. This or"
@@ -14,11 +15,13 @@ public record InternalAuthConfig(
         String secret,
     @Key(
             value = "common.security.internaltlsEnabled",
+            empty = Key.Empty.REJECTED,
             defaultValue = "false",
             doc = "Whether the processes of a cluster use mutual TLS with each other.")
         boolean tlsEnabled,
     @Key(
             value = "internaltls.serverPemPath",
+            empty = Key.Empty.REJECTED,
             defaultValue = "configs/cert/server.pem",
             doc =
                 "PEM file with this process's certificate chain for internal RPC, as both"
@@ -26,11 +29,13 @@ public record InternalAuthConfig(
         String certificate,
     @Key(
             value = "internaltls.serverKeyPath",
+            empty = Key.Empty.REJECTED,
             defaultValue = "configs/cert/server.key",
             doc = "PEM file with the unencrypted private key of `internaltls.serverPemPath`.")
         String key,
     @Key(
             value = "internaltls.caPemPath",
+            empty = Key.Empty.REJECTED,
             defaultValue = "configs/cert/ca.pem",
             doc =
                 "PEM file with the CA certificates that verify the other processes of the cluster.")

@@ -11,6 +11,7 @@ import io.elanus.wire.service.ReplicationConnector;
 public record ReplicationTargets(
     @Key(
             value = ReplicationTargets.SETTING,
+            empty = Key.Empty.KEPT,
             defaultValue = ReplicationTargets.ANY,
             doc =
                 "Comma-separated origins of the clusters that replication may connect to, such as"

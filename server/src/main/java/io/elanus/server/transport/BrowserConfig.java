@@ -14,6 +14,7 @@ public record BrowserConfig(
         String allowedOrigins,
     @Key(
             value = "elanus.http.allowedHosts",
+            empty = Key.Empty.REJECTED,
             defaultValue = "",
             doc =
                 "Comma-separated names accepted in the Host header besides `localhost` and IP"

@@ -6,6 +6,7 @@ import io.elanus.base.config.Key;
 public record TlsConfig(
     @Key(
             value = "common.security.tlsMode",
+            empty = Key.Empty.REJECTED,
             min = "0",
             max = "2",
             defaultValue = "0",
@@ -13,16 +14,19 @@ public record TlsConfig(
         int mode,
     @Key(
             value = "tls.serverPemPath",
+            empty = Key.Empty.REJECTED,
             defaultValue = "configs/cert/server.pem",
             doc = "PEM file with the server certificate followed by any intermediate certificates.")
         String certificate,
     @Key(
             value = "tls.serverKeyPath",
+            empty = Key.Empty.REJECTED,
             defaultValue = "configs/cert/server.key",
             doc = "PEM file with the server's unencrypted private key.")
         String key,
     @Key(
             value = "tls.caPemPath",
+            empty = Key.Empty.REJECTED,
             defaultValue = "configs/cert/ca.pem",
             doc = "PEM file with the CA certificates that verify clients under mutual TLS.")
         String authorities) {

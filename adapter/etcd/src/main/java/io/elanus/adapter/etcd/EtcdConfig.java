@@ -32,6 +32,7 @@ public record EtcdConfig(
         Duration requestTimeout,
     @Key(
             value = "etcd.auth.enabled",
+            empty = Key.Empty.REJECTED,
             defaultValue = "false",
             doc = "Whether to authenticate to etcd with a user name and password.")
         boolean authEnabled,
@@ -44,6 +45,7 @@ public record EtcdConfig(
         String password,
     @Key(
             value = "etcd.ssl.enabled",
+            empty = Key.Empty.REJECTED,
             defaultValue = "false",
             doc = "Whether to connect to etcd over TLS.")
         boolean sslEnabled,
@@ -70,6 +72,9 @@ public record EtcdConfig(
             doc = "Lowest TLS version for etcd: 1.2 or 1.3. The values 1.0 and 1.1 mean 1.2.")
         String sslMinVersion) {
   public EtcdConfig {
+    if (authEnabled && (userName.isEmpty() || password.isEmpty())) {
+      throw Settings.empty(userName.isEmpty() ? "etcd.auth.userName" : "etcd.auth.password");
+    }
     if (!sslEnabled && endpoints.contains("https://")) {
       throw Settings.invalid("etcd.endpoints", "an https address needs etcd.ssl.enabled=true");
     }

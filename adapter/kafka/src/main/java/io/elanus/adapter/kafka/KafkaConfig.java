@@ -1,6 +1,7 @@
 package io.elanus.adapter.kafka;
 
 import io.elanus.base.config.Key;
+import io.elanus.base.config.Settings;
 import java.time.Duration;
 
 /// Connection and topic settings for the Kafka WAL.
@@ -35,6 +36,7 @@ public record KafkaConfig(
         String saslPassword,
     @Key(
             value = "kafka.ssl.enabled",
+            empty = Key.Empty.REJECTED,
             defaultValue = "false",
             doc = "Whether to connect to Kafka over TLS with the other kafka.ssl settings.")
         boolean tlsEnabled,
@@ -87,6 +89,25 @@ public record KafkaConfig(
         Duration requestTimeout) {
 
   static final int RECORD_OVERHEAD_BYTES = 4096;
+
+  public KafkaConfig {
+    // Milvus's template leaves all of these empty. If only some are, the client would connect
+    // without authenticating, or without the TLS that the protocol was meant to select.
+    if (!saslUsername.isEmpty() || (!saslPassword.isEmpty() && !saslMechanism.isEmpty())) {
+      requireValue("kafka.saslUsername", saslUsername);
+      requireValue("kafka.saslPassword", saslPassword);
+      requireValue("kafka.saslMechanisms", saslMechanism);
+      if (!tlsEnabled) {
+        requireValue("kafka.securityProtocol", securityProtocol);
+      }
+    }
+  }
+
+  private static void requireValue(String key, String value) {
+    if (value.isEmpty()) {
+      throw Settings.empty(key);
+    }
+  }
 
   /// Returns the maximum Kafka message size, which includes headers and framing.
   int maxMessageBytes() {

@@ -1,6 +1,7 @@
 package io.elanus.adapter.s3;
 
 import io.elanus.base.config.Key;
+import io.elanus.base.config.Settings;
 import io.elanus.base.config.TrustedCertificates;
 import io.elanus.base.error.DbException;
 import java.io.IOException;
@@ -26,16 +27,19 @@ public record S3Config(
         int port,
     @Key(
             value = "minio.accessKeyID",
+            empty = Key.Empty.KEPT,
             defaultValue = "minioadmin",
             doc = "Access key of the object store.")
         String accessKeyId,
     @Key(
             value = "minio.secretAccessKey",
+            empty = Key.Empty.KEPT,
             defaultValue = "minioadmin",
             doc = "Secret key of the object store.")
         String secretAccessKey,
     @Key(
             value = "minio.useIAM",
+            empty = Key.Empty.REJECTED,
             defaultValue = "false",
             doc =
                 "Whether to use the AWS default credentials chain (environment, web identity token,"
@@ -43,6 +47,7 @@ public record S3Config(
         boolean useIam,
     @Key(
             value = "minio.useSSL",
+            empty = Key.Empty.REJECTED,
             defaultValue = "false",
             doc = "Whether to connect to the object store over HTTPS.")
         boolean useSsl,
@@ -78,6 +83,12 @@ public record S3Config(
 
   /// The value of `minio.ssl.tlsCACert` in the configuration file that Milvus ships.
   private static final String PLACEHOLDER = "/path/to/public.crt";
+
+  public S3Config {
+    if (!useIam && (accessKeyId.isEmpty() || secretAccessKey.isEmpty())) {
+      throw Settings.empty(accessKeyId.isEmpty() ? "minio.accessKeyID" : "minio.secretAccessKey");
+    }
+  }
 
   /// Returns null for the JVM's default. Throws PARAMETER_INVALID if the file is missing or
   /// malformed.

@@ -24,6 +24,7 @@ public record ModelConfig(
         Map<String, String> credentials,
     @Key(
             value = "function.textEmbedding.providers.*",
+            empty = Key.Empty.REJECTED,
             defaultValue = "",
             doc =
                 "Embedding providers: PROVIDER.enable (default true), PROVIDER.credential"
@@ -33,6 +34,7 @@ public record ModelConfig(
         Map<String, String> embedding,
     @Key(
             value = "function.rerank.model.providers.*",
+            empty = Key.Empty.REJECTED,
             defaultValue = "",
             doc =
                 "Rerank providers, with the same keys as embedding providers. The vllm"
@@ -55,12 +57,14 @@ public record ModelConfig(
         String localDirectory,
     @Key(
             value = "elanus.model.hub",
+            empty = Key.Empty.KEPT,
             defaultValue = "https://huggingface.co",
             doc =
                 "Model hub from which an administrator can install models by name. `HF_ENDPOINT` replaces the default. If empty, installing is disabled.")
         String hub,
     @Key(
             value = "elanus.model.hubRedirectDomains",
+            empty = Key.Empty.KEPT,
             defaultValue = "huggingface.co,hf.co",
             doc =
                 "Comma-separated domains to which, or to whose subdomains, the model hub may redirect a download over HTTPS.")

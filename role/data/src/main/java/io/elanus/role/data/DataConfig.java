@@ -29,6 +29,7 @@ public record DataConfig(
         int maxImportFileGb,
     @Key(
             value = "elanus.import.folder",
+            empty = Key.Empty.REJECTED,
             defaultValue = "",
             doc =
                 "Directory on the DataNode's machine from which files are imported. If empty,"

@@ -127,6 +127,7 @@ public record CoordConfig(
   public record Writes(
       @Key(
               value = WritePolicy.ON_CONFLICT,
+              empty = Key.Empty.REJECTED,
               defaultValue = "allow",
               doc =
                   "What an insert does with an existing primary key in new collections: `allow` a duplicate, `replace`, `skip` or `error`.")
@@ -186,20 +187,27 @@ public record CoordConfig(
           int maxUsers,
       @Key(
               value = "common.security.defaultRootPassword",
+              empty = Key.Empty.REJECTED,
               defaultValue = UserMeta.DEFAULT_ROOT_PASSWORD,
               doc =
                   "Initial password of the root user. Also replaces the default password in existing data, but no other.")
           String rootPassword,
       @Key(
               value = "common.security.authorizationEnabled",
+              empty = Key.Empty.REJECTED,
               defaultValue = "false",
               doc = "Whether clients must authenticate and are subject to RBAC.")
-          boolean requiresLogin) {
-    /// Throws PARAMETER_INVALID for a blank password, which an unset shell variable produces.
-    public Users {
-      if (rootPassword.isBlank()) {
-        throw DbException.invalid("common.security.defaultRootPassword must not be empty");
-      }
+          boolean requiresLogin,
+      @Key(
+              value = "elanus.security.privatePassword",
+              empty = Key.Empty.REJECTED,
+              defaultValue = "",
+              doc = Key.INTERNAL)
+          String privatePassword) {
+    /// Omits the passwords.
+    @Override
+    public String toString() {
+      return "Users[maxUsers=" + maxUsers + ", requiresLogin=" + requiresLogin + "]";
     }
   }
 
@@ -209,6 +217,7 @@ public record CoordConfig(
           int maxRoles,
       @Key(
               value = "common.security.enablePublicPrivilege",
+              empty = Key.Empty.REJECTED,
               defaultValue = "true",
               doc =
                   "Whether the first start allows the public role to describe collections and"

@@ -13,6 +13,7 @@ import java.util.List;
 public record PrivilegeGroupConfig(
     @Key(
             value = "common.security.rbac.overrideBuiltInPrivilegeGroups.enabled",
+            empty = Key.Empty.REJECTED,
             defaultValue = "false",
             doc =
                 "Whether the common.security.rbac.*.privileges settings override the built-in"
@@ -20,46 +21,55 @@ public record PrivilegeGroupConfig(
         boolean overrideEnabled,
     @Key(
             value = "common.security.rbac.cluster.readonly.privileges",
+            empty = Key.Empty.REJECTED,
             defaultValue = "",
             doc = "Comma-separated privileges of the ClusterReadOnly group.")
         String clusterReadOnly,
     @Key(
             value = "common.security.rbac.cluster.readwrite.privileges",
+            empty = Key.Empty.REJECTED,
             defaultValue = "",
             doc = "Comma-separated privileges of the ClusterReadWrite group.")
         String clusterReadWrite,
     @Key(
             value = "common.security.rbac.cluster.admin.privileges",
+            empty = Key.Empty.REJECTED,
             defaultValue = "",
             doc = "Comma-separated privileges of the ClusterAdmin group.")
         String clusterAdmin,
     @Key(
             value = "common.security.rbac.database.readonly.privileges",
+            empty = Key.Empty.REJECTED,
             defaultValue = "",
             doc = "Comma-separated privileges of the DatabaseReadOnly group.")
         String databaseReadOnly,
     @Key(
             value = "common.security.rbac.database.readwrite.privileges",
+            empty = Key.Empty.REJECTED,
             defaultValue = "",
             doc = "Comma-separated privileges of the DatabaseReadWrite group.")
         String databaseReadWrite,
     @Key(
             value = "common.security.rbac.database.admin.privileges",
+            empty = Key.Empty.REJECTED,
             defaultValue = "",
             doc = "Comma-separated privileges of the DatabaseAdmin group.")
         String databaseAdmin,
     @Key(
             value = "common.security.rbac.collection.readonly.privileges",
+            empty = Key.Empty.REJECTED,
             defaultValue = "",
             doc = "Comma-separated privileges of the CollectionReadOnly group.")
         String collectionReadOnly,
     @Key(
             value = "common.security.rbac.collection.readwrite.privileges",
+            empty = Key.Empty.REJECTED,
             defaultValue = "",
             doc = "Comma-separated privileges of the CollectionReadWrite group.")
         String collectionReadWrite,
     @Key(
             value = "common.security.rbac.collection.admin.privileges",
+            empty = Key.Empty.REJECTED,
             defaultValue = "",
             doc = "Comma-separated privileges of the CollectionAdmin group.")
         String collectionAdmin) {

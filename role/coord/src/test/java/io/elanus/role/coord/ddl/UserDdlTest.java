@@ -88,7 +88,8 @@ class UserDdlTest {
             defaults.channels(),
             defaults.limits(),
             defaults.broadcasts(),
-            new CoordConfig.Users(/* maxUsers= */ 2, "Milvus", /* requiresLogin= */ false),
+            new CoordConfig.Users(
+                /* maxUsers= */ 2, "Milvus", /* requiresLogin= */ false, /* privatePassword= */ ""),
             defaults.roles(),
             defaults.groups(),
             defaults.drops(),

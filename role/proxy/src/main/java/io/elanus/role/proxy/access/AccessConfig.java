@@ -9,15 +9,21 @@ import java.util.Arrays;
 public record AccessConfig(
     @Key(
             value = "common.security.authorizationEnabled",
+            empty = Key.Empty.REJECTED,
             defaultValue = "false",
             doc = "Whether clients must authenticate and are subject to RBAC.")
         boolean authorizationEnabled,
     // A random password for root, which the Python package and elanus-process set and which is
     // never stored. While it is set, the default password of root is rejected.
-    @Key(value = "elanus.security.privatePassword", defaultValue = "", doc = Key.INTERNAL)
+    @Key(
+            value = "elanus.security.privatePassword",
+            empty = Key.Empty.REJECTED,
+            defaultValue = "",
+            doc = Key.INTERNAL)
         String privatePassword,
     @Key(
             value = "common.security.defaultRootPassword",
+            empty = Key.Empty.REJECTED,
             defaultValue = UserMeta.DEFAULT_ROOT_PASSWORD,
             doc =
                 "Initial password of the root user. Also replaces the default password in existing data, but no other.")
@@ -30,6 +36,7 @@ public record AccessConfig(
         String superUsers,
     @Key(
             value = "common.security.rootShouldBindRole",
+            empty = Key.Empty.REJECTED,
             defaultValue = "false",
             doc = "Whether root is limited to the privileges of its roles, like other users.")
         boolean rootShouldBindRole,
@@ -40,6 +47,7 @@ public record AccessConfig(
         int maxNameLength,
     @Key(
             value = "proxy.minPasswordLength",
+            empty = Key.Empty.REJECTED,
             defaultValue = "6",
             doc = "Minimum length of a password, in bytes.")
         int minPasswordLength,

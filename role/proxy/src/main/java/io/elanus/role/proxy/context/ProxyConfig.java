@@ -89,6 +89,7 @@ public record ProxyConfig(
           int maxGroups,
       @Key(
               value = "quotaAndLimits.limits.maxInsertSize",
+              empty = Key.Empty.REJECTED,
               min = "-1",
               defaultValue = "-1",
               unit = "bytes",

@@ -34,6 +34,7 @@ public record QuotaConfig(
   public record Switches(
       @Key(
               value = "quotaAndLimits.enabled",
+              empty = Key.Empty.REJECTED,
               defaultValue = "false",
               doc =
                   "Whether the settings for rate limits, force-deny switches and memory and disk"
@@ -47,16 +48,19 @@ public record QuotaConfig(
           Duration interval,
       @Key(
               value = "quotaAndLimits.forceDenyAllDDL",
+              empty = Key.Empty.REJECTED,
               defaultValue = "false",
               doc = "Denies all DDL operations that have a rate limit setting.")
           boolean denyDdl,
       @Key(
               value = "quotaAndLimits.limitWriting.forceDeny",
+              empty = Key.Empty.REJECTED,
               defaultValue = "false",
               doc = "Denies inserts, upserts, deletes and imports.")
           boolean denyWriting,
       @Key(
               value = "quotaAndLimits.limitReading.forceDeny",
+              empty = Key.Empty.REJECTED,
               defaultValue = "false",
               doc = "Denies searches and queries.")
           boolean denyReading) {}
@@ -91,6 +95,7 @@ public record QuotaConfig(
   public record DiskQuotas(
       @Key(
               value = "quotaAndLimits.limitWriting.diskProtection.diskQuota",
+              empty = Key.Empty.REJECTED,
               min = "-1",
               defaultValue = "-1",
               unit = "MB",
@@ -98,6 +103,7 @@ public record QuotaConfig(
           double cluster,
       @Key(
               value = "quotaAndLimits.limitWriting.diskProtection.diskQuotaPerDB",
+              empty = Key.Empty.REJECTED,
               min = "-1",
               defaultValue = "-1",
               unit = "MB",
@@ -107,6 +113,7 @@ public record QuotaConfig(
           double database,
       @Key(
               value = "quotaAndLimits.limitWriting.diskProtection.diskQuotaPerCollection",
+              empty = Key.Empty.REJECTED,
               min = "-1",
               defaultValue = "-1",
               unit = "MB",
@@ -116,6 +123,7 @@ public record QuotaConfig(
           double collection,
       @Key(
               value = "quotaAndLimits.limitWriting.diskProtection.diskQuotaPerPartition",
+              empty = Key.Empty.REJECTED,
               min = "-1",
               defaultValue = "-1",
               unit = "MB",
