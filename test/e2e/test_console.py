@@ -309,12 +309,25 @@ def test_login_and_grants(page, site):
     sign_in(page, "ann:sécret!")
     expect(row(page, "birds")).to_contain_text("31")
     assert page.get_by_role("link").all_inner_texts() == ["Collections", "Search", "Jobs", "REST API", "birds"]
+    expect(page.get_by_text("default password")).to_have_count(0)
     for route, text in ("broadcasts", "requires the admin role"), ("collection?name=__proto__", "permission deny"):
         page.goto(f"{site.management_uri}/#/{route}")
         expect(page.get_by_text(text)).to_be_visible()
     page.get_by_role("button", name="Sign out").click()
     page.reload()
     expect(page.get_by_role("heading", name="Sign in")).to_be_visible()
+
+
+def test_an_administrator_is_warned_of_the_public_password(page, tmp_path):
+    with standalone(tmp_path, token="root:Milvus") as server:
+        visit(page, server)
+        expect(page.get_by_role("note")).to_contain_text("default password")
+        screenshot(page, "public-password")
+        page.get_by_role("button", name="Sign out").click()
+        server.rest("users/update_password", userName="root", password="Milvus", newPassword="private")
+        sign_in(page, "root:private")
+        expect(page.get_by_role("heading", level=1)).to_have_text("Collections")
+        expect(page.get_by_role("note")).to_have_count(0)
 
 
 def test_highlights_are_text_even_inside_markup(page, site):

@@ -76,12 +76,14 @@ public final class Console implements HttpHandler.Admitting {
   /// @param monitor whether the user may see the state of the whole cluster
   /// @param dataUnavailable why collections cannot be reached on this port, or null
   /// @param clientUri the address of the client port, or null if collections cannot be reached
+  /// @param publicPassword whether root has the default password; only administrators are told
   record Session(
       @Nullable String user,
       boolean monitor,
       @Nullable String dataUnavailable,
       @Nullable String clientUri,
-      String version) {}
+      String version,
+      boolean publicPassword) {}
 
   private final Authenticator authenticator;
   private final Data data;
@@ -153,18 +155,8 @@ public final class Console implements HttpHandler.Admitting {
   private CompletableFuture<HttpReply> session(HttpCall call) {
     return new RestAuthenticator(authenticator)
         .authenticate(call)
-        .thenCompose(user ->
-            (authenticator.isAuthenticationRequired()
-                    ? authenticator.managementAccess(call.context(), user)
-                    : CompletableFuture.completedFuture(ManagementAccess.ADMIN))
-                .thenApply(access ->
-                    json(
-                        new Session(
-                            user,
-                            /* monitor= */ access != ManagementAccess.NONE,
-                            data instanceof Data.Unavailable(String reason) ? reason : null,
-                            data instanceof Data.Available available ? available.clientUri() : null,
-                            version))))
+        .thenCompose(user -> sessionOf(call, user))
+        .thenApply(Console::json)
         .exceptionally(failure -> {
           DbException error = WireStatus.classify(failure);
           return error.code() == ErrorCode.NEED_AUTHENTICATE
@@ -174,9 +166,34 @@ public final class Console implements HttpHandler.Admitting {
                       /* monitor= */ false,
                       /* dataUnavailable= */ null,
                       /* clientUri= */ null,
-                      /* version= */ ""))
+                      /* version= */ "",
+                      /* publicPassword= */ false))
               : error(error);
         });
+  }
+
+  private CompletableFuture<Session> sessionOf(HttpCall call, String user) {
+    if (!authenticator.isAuthenticationRequired()) {
+      return CompletableFuture.completedFuture(
+          sessionOf(user, ManagementAccess.ADMIN, /* publicPassword= */ false));
+    }
+    return authenticator
+        .managementAccess(call.context(), user)
+        .thenCompose(access ->
+            (access == ManagementAccess.ADMIN
+                    ? authenticator.acceptsPublicPassword(call.context())
+                    : CompletableFuture.completedFuture(false))
+                .thenApply(publicPassword -> sessionOf(user, access, publicPassword)));
+  }
+
+  private Session sessionOf(String user, ManagementAccess access, boolean publicPassword) {
+    return new Session(
+        user,
+        /* monitor= */ access != ManagementAccess.NONE,
+        data instanceof Data.Unavailable(String reason) ? reason : null,
+        data instanceof Data.Available available ? available.clientUri() : null,
+        version,
+        publicPassword);
   }
 
   private CompletableFuture<HttpAdmission> forward(HttpCall head, String path) {

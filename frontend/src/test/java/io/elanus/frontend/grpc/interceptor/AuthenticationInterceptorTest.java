@@ -52,6 +52,11 @@ class AuthenticationInterceptorTest {
             CallContext context, String user) {
           throw new AssertionError();
         }
+
+        @Override
+        public CompletableFuture<Boolean> acceptsPublicPassword(CallContext context) {
+          throw new AssertionError();
+        }
       };
 
   private final class Call extends ServerCall<ListCredUsersRequest, ListCredUsersResponse> {

@@ -104,6 +104,11 @@ function Shell({session, onSignOut}) {
       </nav>
       ${session.monitor && name !== 'overview' && html`<${Sampler} />`}
       <main ref=${main} tabindex="-1">
+        ${session.publicPassword && html`
+          <p class="warning" role="note">
+            Warning: root has the publicly known default password, so anyone can sign in as an administrator.
+            Set common.security.defaultRootPassword, or change the password.
+          </p>`}
         <${Boundary} key=${name}>
           ${problem
             ? html`<h1>${view?.title ?? 'Not found'}</h1><${Empty}>${problem}<//>`

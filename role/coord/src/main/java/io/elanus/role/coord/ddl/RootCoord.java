@@ -168,7 +168,7 @@ public final class RootCoord {
             catalog,
             runner,
             access,
-            deps.config().users().rootPassword(),
+            deps.config().users(),
             deps.runtime().threads().blocking("coord/root-password"));
     startedServing.thenCompose(_ -> rootPassword.effective()); // Also without authorization.
     DropRetention retention =

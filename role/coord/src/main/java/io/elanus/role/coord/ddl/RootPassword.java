@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.secret.Bcrypt;
 import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.CallContext;
@@ -21,7 +22,7 @@ import org.slf4j.LoggerFactory;
 /// The catalog has the public password if the first start had no other, or if it came from a
 /// primary. Proxies are given the configured one instead, which needs no write and so also works on
 /// a secondary. A primary then stores it, so that the public one does not return in a backup or
-/// when the setting is removed.
+/// when the setting is removed. If no password is configured, it warns while the public one works.
 ///
 /// Thread-safe.
 final class RootPassword {
@@ -32,6 +33,7 @@ final class RootPassword {
   private final DdlRunner runner;
   private final RbacDdl access;
   private final String configured;
+  private final boolean warnsIfPublic;
   private final Executor hasher;
 
   /// The last stored hash that was examined, and the hash that applies in its place.
@@ -40,11 +42,16 @@ final class RootPassword {
   private CompletableFuture<String> effectiveHash = new CompletableFuture<>();
 
   RootPassword(
-      Catalog catalog, DdlRunner runner, RbacDdl access, String configured, Executor hasher) {
+      Catalog catalog,
+      DdlRunner runner,
+      RbacDdl access,
+      CoordConfig.Users config,
+      Executor hasher) {
     this.catalog = catalog;
     this.runner = runner;
     this.access = access;
-    this.configured = configured;
+    this.configured = config.rootPassword();
+    this.warnsIfPublic = config.requiresLogin() && config.privatePassword().isEmpty();
     this.hasher = hasher;
   }
 
@@ -52,6 +59,9 @@ final class RootPassword {
   CompletableFuture<RbacMeta> effective() {
     RbacMeta rbac = catalog.rbac().current();
     UserMeta root = rbac.users().get(UserMeta.ROOT);
+    if (root != null && !isConfigured() && warnsIfPublic) {
+      warnIfPublic(root.passwordHash());
+    }
     if (!isConfigured() || root == null) {
       return CompletableFuture.completedFuture(rbac);
     }
@@ -79,6 +89,19 @@ final class RootPassword {
       examinedHash = stored;
     }
     return effectiveHash;
+  }
+
+  /// Warns once for each stored hash, without delaying the caller.
+  private synchronized void warnIfPublic(String stored) {
+    if (!stored.equals(examinedHash)) {
+      examinedHash = stored;
+      hasher.execute(() -> {
+        if (isPublic(stored)) {
+          log.warn(
+              "root has the publicly known default password, so anyone can sign in as an administrator; set common.security.defaultRootPassword or change the password");
+        }
+      });
+    }
   }
 
   /// Blocks.

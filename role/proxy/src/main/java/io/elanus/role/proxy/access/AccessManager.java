@@ -218,4 +218,11 @@ public final class AccessManager implements Authenticator, AutoCloseable {
   public CompletableFuture<ManagementAccess> managementAccess(CallContext context, String user) {
     return users.get(context).thenApply(snapshot -> snapshot.managementAccess(user, config));
   }
+
+  @Override
+  public CompletableFuture<Boolean> acceptsPublicPassword(CallContext context) {
+    return users
+        .get(context)
+        .thenCompose(snapshot -> snapshot.acceptsPublicPassword(context, config, passwords));
+  }
 }

@@ -115,6 +115,13 @@ final class PasswordVerifier implements AutoCloseable {
         .submit(/* expectedBytes= */ 0, () -> Bcrypt.hash(password, Bcrypt.COST));
   }
 
+  /// Returns whether `hash` is that of root's default password.
+  CompletableFuture<Boolean> isPublic(CallContext context, String hash) {
+    return context
+        .execution(hasherPool, Bcrypt.class)
+        .submit(/* expectedBytes= */ 0, () -> Bcrypt.matches(UserMeta.DEFAULT_ROOT_PASSWORD, hash));
+  }
+
   /// Returns whether `credentials` has the password of `user`, who is null if the name is unknown.
   /// Completes immediately for a cached password. Fails with a retriable error when throttled.
   CompletableFuture<Boolean> verify(Credentials credentials, @Nullable UserMeta user, Peer peer) {

@@ -55,6 +55,12 @@ public final class PollingAuthenticator implements Authenticator, AutoCloseable 
     return snapshot(context).thenApply(snapshot -> snapshot.managementAccess(user, config));
   }
 
+  @Override
+  public CompletableFuture<Boolean> acceptsPublicPassword(CallContext context) {
+    return snapshot(context)
+        .thenCompose(snapshot -> snapshot.acceptsPublicPassword(context, config, passwords));
+  }
+
   private synchronized CompletableFuture<RbacSnapshot> snapshot(CallContext context) {
     if (expiry.hasPassed(clock)) {
       users.clear();

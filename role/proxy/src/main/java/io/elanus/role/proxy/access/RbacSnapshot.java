@@ -60,6 +60,15 @@ final class RbacSnapshot {
     return passwords.verify(credentials, user, peer);
   }
 
+  /// Implements [io.elanus.role.proxy.api.Authenticator#acceptsPublicPassword].
+  CompletableFuture<Boolean> acceptsPublicPassword(
+      CallContext context, AccessConfig config, PasswordVerifier passwords) {
+    UserMeta root = user(UserMeta.ROOT);
+    return root == null || config.rejectsPublicPassword()
+        ? CompletableFuture.completedFuture(false)
+        : passwords.isPublic(context, root.passwordHash());
+  }
+
   /// Returns the privileges of a user; an unknown user has none.
   EffectivePrivileges privilegesOf(String name) {
     UserMeta user = user(name);

@@ -20,4 +20,8 @@ public interface Authenticator {
 
   /// Returns what `user` may do on the management port.
   CompletableFuture<ManagementAccess> managementAccess(CallContext context, String user);
+
+  /// Returns whether root can sign in with the publicly known default password. This is not a login
+  /// attempt, so it is neither throttled nor counted.
+  CompletableFuture<Boolean> acceptsPublicPassword(CallContext context);
 }
