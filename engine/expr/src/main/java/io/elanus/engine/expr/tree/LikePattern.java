@@ -8,7 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// A case-sensitive SQL LIKE pattern that matches whole UTF-8 values. `%` matches any sequence and
-/// `_` one code point. `\%` and `\_` are literal characters, as is any other backslash.
+/// `_` one code point. `\%`, `\_` and `\\` stand for their second character, and any other
+/// backslash for itself.
 ///
 /// The pattern is split at `%` into pieces. The first and last pieces are anchored unless the
 /// pattern starts or ends with `%`. The others are matched left to right at their first occurrence,
@@ -79,7 +80,7 @@ public final class LikePattern implements TextPattern {
         continue;
       }
       endsWithPercent = false;
-      if (b == '\\' && i + 1 < raw.length && (raw[i + 1] == '%' || raw[i + 1] == '_')) {
+      if (b == '\\' && i + 1 < raw.length && "%_\\".indexOf(raw[i + 1]) >= 0) {
         piece[size++] = raw[++i];
       } else {
         piece[size++] = b == '_' ? ANY_CODE_POINT : b;

@@ -255,7 +255,7 @@ public final class NaiveEvaluator {
     for (int i = 0; i < pattern.length(); i++) {
       char c = pattern.charAt(i);
       boolean escaped =
-          c == '\\' && i + 1 < pattern.length() && "%_".indexOf(pattern.charAt(i + 1)) >= 0;
+          c == '\\' && i + 1 < pattern.length() && "%_\\".indexOf(pattern.charAt(i + 1)) >= 0;
       if (escaped) {
         i++;
       }

@@ -135,7 +135,7 @@ public final class RandomFilters {
 
   private String word() {
     StringBuilder out = new StringBuilder();
-    String[] letters = {"a", "b", "%", "_", "é", "中", "😀", "\uff5e"};
+    String[] letters = {"a", "b", "%", "_", "é", "中", "😀", "\uff5e", "\\\\"};
     for (int n = rng.nextInt(4); n > 0; n--) {
       out.append(letters[rng.nextInt(letters.length)]);
     }
@@ -407,7 +407,7 @@ public final class RandomFilters {
 
   private String pattern() {
     StringBuilder out = new StringBuilder();
-    String[] parts = {"%", "_", "\\\\%", "\\\\_", "a", "b", "中"};
+    String[] parts = {"%", "_", "\\\\%", "\\\\_", "\\\\\\\\", "a", "b", "中"};
     for (int n = rng.nextInt(5); n > 0; n--) {
       out.append(parts[rng.nextInt(parts.length)]);
     }

@@ -57,6 +57,14 @@ final class LikePatternTest {
         "a\\_b, axb, false",
         "a\\b, a\\b, true",
         "a\\, a\\, true",
+        "a\\\\b, a\\b, true",
+        "a\\\\b, a\\\\b, false",
+        "a\\\\%, a\\b, true",
+        "a\\\\%, a\\, true",
+        "a\\\\_, a\\b, true",
+        "a\\\\\\%, a\\%, true",
+        "a\\\\\\%, a\\b, false",
+        "%\\\\, a\\, true",
         "A%, a, false",
       })
   void matchesWholeValues(String pattern, String value, boolean expected) {
