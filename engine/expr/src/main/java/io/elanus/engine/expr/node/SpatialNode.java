@@ -12,7 +12,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.locationtech.jts.geom.Coordinate;
 import org.locationtech.jts.geom.Envelope;
 import org.locationtech.jts.geom.Geometry;
 import org.locationtech.jts.geom.Point;
@@ -25,13 +24,6 @@ import org.locationtech.jts.geom.prep.PreparedGeometryFactory;
 ///
 /// Thread-safe. JTS synchronizes prepared geometries internally.
 public final class SpatialNode extends StringNodes.VariableWidthNode {
-
-  private static final double EARTH_RADIUS_METERS = 6_371_000;
-  private static final double METERS_PER_DEGREE = 111_320;
-
-  /// An upper bound that holds for both formulas of [#distanceMeters]. The planar one shrinks a
-  /// degree by at most √2, at the poles, and 0.1% is added as a margin.
-  private static final double MAX_DEGREES_PER_METER = Math.sqrt(2) / METERS_PER_DEGREE * 1.001;
 
   /// The indexes that JTS builds for a point of a prepared geometry, some only on first use.
   private static final int INDEXED_POINT_BYTES = 256;
@@ -46,11 +38,10 @@ public final class SpatialNode extends StringNodes.VariableWidthNode {
     super(slot);
     boolean isUnary = expr.wkt().isEmpty();
     this.test = isUnary ? Geometry::isValid : predicateOf(expr);
-    this.box = isUnary ? new Envelope() : Geometries.readWkt(expr.wkt()).getEnvelopeInternal();
-    if (expr.function().equals("st_dwithin") && !box.isNull()) {
-      // Distant longitudes can be close on the sphere, so only the latitude is bounded.
-      box.expandBy(0, expr.distance() * MAX_DEGREES_PER_METER);
-      box.init(Double.NEGATIVE_INFINITY, Double.POSITIVE_INFINITY, box.getMinY(), box.getMaxY());
+    if (test instanceof DistancePredicate distance) {
+      this.box = distance.box();
+    } else {
+      this.box = isUnary ? new Envelope() : Geometries.readWkt(expr.wkt()).getEnvelopeInternal();
     }
   }
 
@@ -80,7 +71,7 @@ public final class SpatialNode extends StringNodes.VariableWidthNode {
       case "st_contains" -> new TopologyPredicate(geometry, prepared::within);
       case "st_intersects" -> prepared::intersects;
       case "st_within" -> new TopologyPredicate(geometry, prepared::contains);
-      case "st_dwithin" -> value -> distanceMeters(value, (Point) geometry) <= expr.distance();
+      case "st_dwithin" -> new DistancePredicate((Point) geometry, expr.distance());
       default -> throw new IllegalStateException("unknown spatial function " + expr.function());
     };
   }
@@ -93,30 +84,6 @@ public final class SpatialNode extends StringNodes.VariableWidthNode {
     } catch (IllegalArgumentException | TopologyException e) {
       return false; // JTS rejects some relations on collections and self-intersecting polygons.
     }
-  }
-
-  /// Returns the great-circle distance if `value` is a point. For other geometries, scales the
-  /// planar distance by the length of a degree at the point's latitude. Returns NaN if either is
-  /// empty.
-  private static double distanceMeters(Geometry value, Point point) {
-    if (value.isEmpty() || point.isEmpty()) {
-      return Double.NaN;
-    }
-    if (value instanceof Point other) {
-      return haversineMeters(other.getCoordinate(), point.getCoordinate());
-    }
-    double cosine = Math.cos(Math.toRadians(point.getY()));
-    return value.distance(point) * METERS_PER_DEGREE * Math.sqrt((1 + cosine * cosine) / 2);
-  }
-
-  /// Returns the great-circle distance. `x` is the longitude and `y` the latitude, in degrees.
-  private static double haversineMeters(Coordinate a, Coordinate b) {
-    double latitude = Math.sin(Math.toRadians(b.y - a.y) / 2);
-    double longitude = Math.sin(Math.toRadians(b.x - a.x) / 2);
-    double h =
-        latitude * latitude
-            + Math.cos(Math.toRadians(a.y)) * Math.cos(Math.toRadians(b.y)) * longitude * longitude;
-    return 2 * EARTH_RADIUS_METERS * Math.atan2(Math.sqrt(h), Math.sqrt(Math.max(0, 1 - h)));
   }
 
   @Override

@@ -195,4 +195,18 @@ final class IndexedFilterTest {
       assertMatchesScan(table, indexed(table), "id >= 0 and " + filter);
     });
   }
+
+  @Test
+  void findsLinesNearThePoleAndTheAntimeridian() {
+    TestTable table = new TestTable().key("id", DataType.INT64).nullable("g", DataType.GEOMETRY);
+    for (int i = 0; i < ROWS; i++) {
+      int x = i % 50 * 7 - 180;
+      int y = i / 50 + 50;
+      table.row(i, "LINESTRING (%d %d, %d %d)".formatted(x, y, x + 5, y + 1));
+    }
+    IndexedSource source = indexed(table);
+    for (String center : List.of("0 90", "180 70", "-179 85", "20 49")) {
+      assertMatchesScan(table, source, "st_dwithin(g, 'POINT (" + center + ")', 444780)");
+    }
+  }
 }

@@ -2,6 +2,7 @@ package io.elanus.engine.expr.eval;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elanus.base.random.Rng;
 import io.elanus.base.schema.DataType;
 import io.elanus.engine.expr.TestTable;
 import io.elanus.engine.expr.tree.Expr;
@@ -98,5 +99,66 @@ final class SpatialFilterTest {
     String filter = "st_crosses(g, " + area + ")";
 
     assertThat(table().row(8, shape).select(filter)).isEqualTo(table().select(filter));
+  }
+
+  /// A degree of a great circle has 111,194.93 meters.
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      value = {
+        "LINESTRING (-10 61, 10 61); 0 60; 111194.93",
+        "LINESTRING (1 50, 1 70); 0 60; 55595.35",
+        "MULTIPOINT ((50 50), (0 61)); 0 60; 111194.93",
+        "POLYGON ((1 50, 9 50, 9 70, 1 70, 1 50)); 0 60; 55595.35",
+        "POLYGON ((-9 50, 9 50, 9 70, -9 70, -9 50), (-1 55, 1 55, 1 65, -1 65, -1 55)); 0 60;"
+            + " 55595.35",
+        "GEOMETRYCOLLECTION (POINT EMPTY, LINESTRING EMPTY, MULTIPOLYGON (((1 50, 9 50, 1 70, 1"
+            + " 50)))); 0 60; 55595.35",
+        "LINESTRING (-179.5 -5, -179.5 5); 179.5 0; 111194.93",
+        "LINESTRING (170 1, 190 1); -175 0; 111194.93",
+        "LINESTRING (179 0, -179 0); 180 0; 111194.93",
+        "LINESTRING (-180 89, 180 89); 0 90; 111194.93",
+        "LINESTRING (170 89.5, 190 89.5); 0 89.5; 110771.79",
+        "LINESTRING (90 -80, 90 80); 0 0; 10007543.40",
+        "LINESTRING (0 1, 1e300 1); 0 0; 111194.93",
+        "POLYGON ((170 0, 190 0, 190 9, 170 9, 170 0)); -175 5; 0",
+        "POLYGON ((-180 80, 180 80, 180 90, -180 90, -180 80)); 33 90; 0",
+        "LINESTRING (0 0, 3 3); 1 1; 0",
+        "LINESTRING (0 0, 2 0); 1 0; 0",
+      })
+  void measuresMetersToTheNearestPoint(String shape, String center, double meters) {
+    assertThat(isWithin(shape, center, meters == 0 ? 0 : meters + 0.05)).isTrue();
+    assertThat(meters > 0 && isWithin(shape, center, meters - 0.05)).isFalse();
+  }
+
+  @Test
+  void distanceToAnEdgeIsThatOfItsNearestPoint() {
+    Rng rng = new Rng(1);
+    for (int i = 0; i < 100; i++) {
+      int[] x = {rng.nextInt(361) - 180, rng.nextInt(361) - 180, rng.nextInt(361) - 180};
+      int[] y = {rng.nextInt(181) - 90, rng.nextInt(181) - 90, rng.nextInt(181) - 90};
+      double maxCosine = -1;
+      // The steps are shorter than 2,500 meters.
+      for (int step = 0; step <= 20_000; step++) {
+        double longitude = Math.toRadians(x[0] + (x[1] - x[0]) * step / 20_000.0 - x[2]);
+        double latitude = Math.toRadians(y[0] + (y[1] - y[0]) * step / 20_000.0);
+        double cosine =
+            Math.sin(latitude) * Math.sin(Math.toRadians(y[2]))
+                + Math.cos(latitude) * Math.cos(Math.toRadians(y[2])) * Math.cos(longitude);
+        maxCosine = Math.max(maxCosine, cosine);
+      }
+      double meters = 6_371_000 * Math.acos(Math.min(1, maxCosine));
+      String line = "LINESTRING (%d %d, %d %d)".formatted(x[0], y[0], x[1], y[1]);
+      String center = x[2] + " " + y[2];
+
+      assertThat(isWithin(line, center, meters + 1)).as("%s to %s", center, line).isTrue();
+      assertThat(meters > 1250 && isWithin(line, center, meters - 1250)).as(line).isFalse();
+    }
+  }
+
+  private static boolean isWithin(String shape, String center, double meters) {
+    TestTable table =
+        new TestTable().key("id", DataType.INT64).nullable("g", DataType.GEOMETRY).row(1, shape);
+    return !table.select("st_dwithin(g, 'POINT (" + center + ")', " + meters + ")").isEmpty();
   }
 }
