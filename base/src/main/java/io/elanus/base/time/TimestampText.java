@@ -23,6 +23,15 @@ public final class TimestampText {
               + "(Z|[+-]\\d\\d(?::\\d\\d)?)?");
   private static final int MAX_OFFSET_SECONDS = 14 * 3600;
   private static final int MIN_OFFSET_SECONDS = -12 * 3600;
+  private static final int MAX_YEAR = 9999;
+
+  /// The range of instants that have a four-digit year at some valid offset.
+  private static final long MIN_EPOCH_SECOND =
+      LocalDateTime.of(0, 1, 1, 0, 0).toEpochSecond(ZoneOffset.UTC) - MAX_OFFSET_SECONDS;
+
+  private static final long END_EPOCH_SECOND =
+      LocalDateTime.of(MAX_YEAR + 1, 1, 1, 0, 0).toEpochSecond(ZoneOffset.UTC) - MIN_OFFSET_SECONDS;
+
   private static final long MICROS_PER_SECOND = 1_000_000;
   private static final DateTimeFormatter OUTPUT_FORMAT =
       new DateTimeFormatterBuilder()
@@ -59,7 +68,12 @@ public final class TimestampText {
     long micros = Long.parseLong((fraction + "000000").substring(0, 6));
     String offset = matcher.group(8);
     ZoneId effectiveZone = offset == null ? zone : offset(text, offset);
-    return time.atZone(effectiveZone).toEpochSecond() * MICROS_PER_SECOND + micros;
+    long seconds = time.atZone(effectiveZone).toEpochSecond();
+    // Only a zone beyond the valid offsets leads here. The instant could not be written back.
+    if (seconds < MIN_EPOCH_SECOND || seconds >= END_EPOCH_SECOND) {
+      throw new DateTimeException("timestamp '" + text + "' is out of range in " + zone);
+    }
+    return seconds * MICROS_PER_SECOND + micros;
   }
 
   private static int number(Matcher matcher, int group) {
@@ -78,11 +92,15 @@ public final class TimestampText {
       throw unknownFormat(text);
     }
     int seconds = sign * (hours * 3600 + minutes * 60);
-    if (seconds > MAX_OFFSET_SECONDS || seconds < MIN_OFFSET_SECONDS) {
+    if (!isValidOffset(seconds)) {
       throw new DateTimeException(
           "UTC offset hour " + sign * hours + " is out of the valid range [-12, 14]");
     }
     return ZoneOffset.ofTotalSeconds(seconds);
+  }
+
+  private static boolean isValidOffset(int seconds) {
+    return seconds % 60 == 0 && seconds >= MIN_OFFSET_SECONDS && seconds <= MAX_OFFSET_SECONDS;
   }
 
   private static DateTimeException unknownFormat(String text) {
@@ -90,9 +108,22 @@ public final class TimestampText {
         "invalid timestamp string: '" + text + "'. Does not match any known format");
   }
 
-  /// Formats epoch microseconds in `zone`, with up to six fraction digits and no trailing zeros.
+  /// Formats epoch microseconds with up to six fraction digits and no trailing zeros, such that
+  /// [#parseMicros] restores them.
+  ///
+  /// The text is in `zone` unless its offset is invalid, like most local mean times, or the year
+  /// there is not from 1 to 9999. It is then in UTC, or if that year does not have four digits
+  /// either, at the lowest or highest valid offset.
   public static String format(long micros, ZoneId zone) {
-    return OUTPUT_FORMAT.format(toDateTime(micros, zone));
+    OffsetDateTime time = toDateTime(micros, zone);
+    if (!isValidOffset(time.getOffset().getTotalSeconds())
+        || time.getYear() < 1
+        || time.getYear() > MAX_YEAR) {
+      int year = time.withOffsetSameInstant(ZoneOffset.UTC).getYear();
+      int offset = year < 0 ? MAX_OFFSET_SECONDS : year > MAX_YEAR ? MIN_OFFSET_SECONDS : 0;
+      time = time.withOffsetSameInstant(ZoneOffset.ofTotalSeconds(offset));
+    }
+    return OUTPUT_FORMAT.format(time);
   }
 
   /// Converts epoch microseconds to the date and time in `zone`.

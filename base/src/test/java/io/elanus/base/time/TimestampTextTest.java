@@ -49,4 +49,46 @@ final class TimestampTextTest {
     assertThatThrownBy(() -> TimestampText.parseMicros("2025-01-01T00:00:00+15:00", ZoneOffset.UTC))
         .hasMessage("UTC offset hour 15 is out of the valid range [-12, 14]");
   }
+
+  @ParameterizedTest
+  @CsvSource({
+    "9999-12-31T23:59:59Z, Asia/Tokyo, 9999-12-31T23:59:59Z",
+    "9999-12-31T23:59:59-05:00, UTC, 9999-12-31T16:59:59-12:00",
+    "9999-12-31T23:59:59, America/New_York, 9999-12-31T23:59:59-05:00",
+    "0001-01-01T00:00:00Z, Etc/GMT+5, 0001-01-01T00:00:00Z",
+    "0000-01-01T00:00:00+08:00, UTC, 0000-01-01T06:00:00+14:00",
+    "1900-01-01T00:00:00Z, Asia/Shanghai, 1900-01-01T00:00:00Z",
+    "1970-01-01T00:00:00Z, Africa/Monrovia, 1970-01-01T00:00:00Z",
+    "2025-01-01T00:00:00Z, +18:00, 2025-01-01T00:00:00Z",
+  })
+  void leavesAZoneThatCannotExpressTheInstant(String input, ZoneId zone, String expected) {
+    assertThat(TimestampText.format(TimestampText.parseMicros(input, zone), zone))
+        .isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "0000-01-01T00:00:00+14:00",
+        "0001-01-01T00:00:00Z",
+        "1840-06-01T00:00:00.5Z",
+        "1930-06-01T00:00:00Z",
+        "9999-12-31T23:59:59.999999-12:00"
+      })
+  void roundTripsInEveryZone(String text) {
+    long micros = TimestampText.parseMicros(text, ZoneOffset.UTC);
+    for (String zone : ZoneId.getAvailableZoneIds()) {
+      String formatted = TimestampText.format(micros, ZoneId.of(zone));
+
+      assertThat(TimestampText.parseMicros(formatted, SHANGHAI)).as(zone).isEqualTo(micros);
+    }
+  }
+
+  @Test
+  void rejectsALocalTimeThatNoValidOffsetCanExpress() {
+    ZoneId alaska = ZoneId.of("America/Juneau"); // Its local mean time is 15 hours ahead.
+
+    assertThatThrownBy(() -> TimestampText.parseMicros("0000-01-01T00:00:00", alaska))
+        .hasMessageContaining("out of range");
+  }
 }

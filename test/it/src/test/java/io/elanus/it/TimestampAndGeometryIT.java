@@ -117,6 +117,26 @@ class TimestampAndGeometryIT {
   }
 
   @Test
+  void returnedTimestampsCanBeWrittenBack() {
+    create("extremes");
+    List<String> instants =
+        List.of("1900-01-01T00:00:00Z", "9999-12-31T23:59:59Z", "9999-12-31T23:59:59-12:00");
+    for (String instant : instants) {
+      String write = "{'collectionName':'extremes','data':[{'id':1,'v':[0,1],'at':'%s'}]}";
+      rest.postOk("entities/upsert", write.formatted(instant));
+      String returned =
+          query("extremes", "id == 1").get(0).getAsJsonObject().get("at").getAsString();
+
+      rest.postOk("entities/upsert", write.formatted(returned));
+      rest.postOk(
+          "entities/upsert",
+          "{'collectionName':'extremes','partialUpdate':true,'data':[{'id':1,'v':[1,1]}]}");
+
+      assertThat(ids("extremes", "at == ISO '" + instant + "'")).as(instant).containsExactly(1);
+    }
+  }
+
+  @Test
   void rejectsMalformedValues() {
     create("wrong");
 

@@ -2,21 +2,15 @@ package io.elanus.engine.expr.tree;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.DataType;
-import java.time.Instant;
-import java.time.OffsetDateTime;
+import io.elanus.base.time.TimestampText;
 import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.Locale;
 
 /// Formats a tree as a filter string that parses to an equal tree under the same schema. Template
 /// values become literals, so the string is self-contained.
 ///
 /// The static method is thread-safe.
 public final class FilterFormatter {
-  private static final DateTimeFormatter ISO =
-      DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSS'Z'", Locale.ROOT);
 
   private final StringBuilder out = new StringBuilder();
 
@@ -143,8 +137,7 @@ public final class FilterFormatter {
   }
 
   private FilterFormatter instant(long micros) {
-    OffsetDateTime time = Instant.EPOCH.plus(micros, ChronoUnit.MICROS).atOffset(ZoneOffset.UTC);
-    return raw("ISO ").text(ISO.format(time));
+    return raw("ISO ").text(TimestampText.format(micros, ZoneOffset.UTC));
   }
 
   private void joined(String separator, List<Expr> operands) {

@@ -26,8 +26,7 @@ class RowExpiryTest {
   /// 1,000.999 seconds after the epoch, which the rewrite rounds down to 00:16:40.
   private static final HybridTs NOW = HybridTs.of(1_000_999, 7);
 
-  private static final String UNEXPIRED =
-      "(end is null) or (end > ISO '1970-01-01T00:16:40.000000Z')";
+  private static final String UNEXPIRED = "(end is null) or (end > ISO '1970-01-01T00:16:40Z')";
 
   private static String excludeExpired(String filter) {
     return RowExpiry.excludeExpired(filter, SCHEMA, "end", NOW).replace('"', '\'');
