@@ -168,9 +168,9 @@ final class Values {
     }
   }
 
-  /// Orders as [Double#compare] does: -0 before 0, and NaN last.
+  /// Orders NaN last. Adding zero turns -0.0 into 0.0, because filters find them equal.
   private static long codeOf(double value) {
-    long bits = Double.doubleToLongBits(value);
+    long bits = Double.doubleToLongBits(value + 0.0);
     return bits ^ (bits >> 63 >>> 1);
   }
 

@@ -312,4 +312,26 @@ class QueryAggregationIT {
     String positive = "{'collectionName':'sums','filter':'big > 0','outputFields':['sum(big)']}";
     assertThat(rest.post("entities/query", positive).toString()).contains("sum overflows INT64");
   }
+
+  @Test
+  void bothZerosSortAsEqualAndKeepTheirSign() {
+    create("zeros");
+    List<Row> zeros = new ArrayList<>();
+    for (int i = 0; i < 4; i++) {
+      double zero = i % 2 == 0 ? 0.0 : -0.0;
+      zeros.add(new Row("k" + i, "s" + i, zero, i, zero, List.of(i, 0)));
+    }
+    write("entities/insert", "zeros", zeros);
+    Map<String, Object> page = Map.of("collectionName", "zeros", "filter", "", "limit", 4);
+    Map<String, Object> groups = new HashMap<>(page);
+    groups.put("groupByFields", List.of("shop"));
+
+    for (String order : List.of("price", "price:desc", "rank", "rank:desc")) {
+      assertThat(query(page, "orderByFields", List.of(order), "id", "price"))
+          .as(order)
+          .containsExactly("k0 0.0", "k1 -0.0", "k2 0.0", "k3 -0.0");
+    }
+    assertThat(query(groups, "orderByFields", List.of("min(price)"), "shop", "min(price)"))
+        .containsExactly("s0 0.0", "s1 0.0", "s2 0.0", "s3 0.0");
+  }
 }

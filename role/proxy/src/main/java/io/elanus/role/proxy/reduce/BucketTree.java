@@ -115,7 +115,8 @@ public final class BucketTree {
     Arrays.sort(
         rows,
         (a, b) -> {
-          int byScore = Float.compare(hits.scores()[a], hits.scores()[b]);
+          // Adding zero makes -0.0 equal to 0.0.
+          int byScore = Float.compare(hits.scores()[a] + 0f, hits.scores()[b] + 0f);
           if (byScore != 0) {
             return metric.isLargerBetter() ? -byScore : byScore;
           }

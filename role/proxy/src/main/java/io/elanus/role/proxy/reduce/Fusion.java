@@ -196,7 +196,9 @@ public final class Fusion {
     }
 
     int compareScores(double a, double b) {
-      return largerIsBetter ? Double.compare(b, a) : Double.compare(a, b);
+      // Adding zero makes -0.0 equal to 0.0. A decay to zero yields both.
+      int order = Double.compare(a + 0.0, b + 0.0);
+      return largerIsBetter ? -order : order;
     }
 
     int compareKeys(Entry a, Entry b) {

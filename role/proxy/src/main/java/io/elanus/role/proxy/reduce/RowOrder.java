@@ -120,7 +120,7 @@ public final class RowOrder {
     return groups != null && GroupKey.valueAt(groups, a).equals(GroupKey.valueAt(groups, b));
   }
 
-  /// Compares two non-null values.
+  /// Compares two non-null values. Adding zero makes -0.0 equal to 0.0, as it is in filters.
   static int compareValues(Column column, int a, int b) {
     // Only variable-width columns have offsets, and the sortable ones are ordered by their bytes.
     if (column.offsets() != null) {
@@ -130,10 +130,10 @@ public final class RowOrder {
       return Boolean.compare(column.boolAt(a), column.boolAt(b));
     }
     if (column.type() == DataType.FLOAT) {
-      return Float.compare(column.floatAt(a), column.floatAt(b));
+      return Float.compare(column.floatAt(a) + 0f, column.floatAt(b) + 0f);
     }
     return column.type() == DataType.DOUBLE
-        ? Double.compare(column.doubleAt(a), column.doubleAt(b))
+        ? Double.compare(column.doubleAt(a) + 0.0, column.doubleAt(b) + 0.0)
         : Long.compare(column.integerAt(a), column.integerAt(b));
   }
 }

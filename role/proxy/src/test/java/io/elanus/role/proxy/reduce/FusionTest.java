@@ -95,6 +95,21 @@ class FusionTest {
   }
 
   @Test
+  void bothZerosTie() {
+    ColumnBuilder floats = new ColumnBuilder(DataType.FLOAT, /* dim= */ 0, /* expectedRows= */ 2);
+    ColumnBuilder doubles = new ColumnBuilder(DataType.DOUBLE, /* dim= */ 0, /* expectedRows= */ 2);
+    for (float zero : new float[] {0f, -0f}) {
+      floats.addFloat(zero);
+      doubles.addDouble(zero);
+    }
+
+    assertThat(RowOrder.compareValues(floats.build(), 0, 1)).isZero();
+    assertThat(RowOrder.compareValues(doubles.build(), 0, 1)).isZero();
+    assertThat(new Fusion.Ranking(List.of(), /* largerIsBetter= */ true).compareScores(0.0, -0.0))
+        .isZero();
+  }
+
+  @Test
   void weighsRawScoresInTheDirectionOfTheMetric() {
     RankedRows fused =
         Fusion.fuse(
