@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.BlockChecksums;
@@ -35,6 +36,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -167,6 +170,32 @@ class IndexFamiliesTest {
         .isEqualTo(bestScore(built, built.vectors()));
   }
 
+  /// The caller needs all of them to choose the newest row of a key.
+  @ParameterizedTest
+  @EnumSource(IndexType.class)
+  void reportsEveryCopyOfTheLastHit(IndexType type) {
+    for (int rows : new int[] {120, 600}) {
+      // Every fifth row is a copy, which exceeds the candidates that a quantized index rescores.
+      VectorIndex index = buildSearchable(type, rows, row -> row % 5 == 0 ? 0 : row);
+      TopK out = new TopK();
+      index.search(
+          index.vectors(), /* query= */ 0, rows, SearchParams.DEFAULT, /* filter= */ null, out);
+      // Under IP, other rows can be better than the query itself.
+      int k = 1 + (int) IntStream.range(0, rows).takeWhile(i -> out.rowAt(i) != 0).count();
+      for (float effort : new float[] {SearchParams.LITERAL, 1}) {
+        SearchParams params = SearchParams.DEFAULT.withEffort(effort).withEf(rows / 120);
+
+        index.search(index.vectors(), /* query= */ 0, k, params, /* filter= */ null, out);
+
+        assertThat(
+                IntStream.concat(IntStream.range(0, k).map(out::rowAt), IntStream.of(out.tied()))
+                    .toArray())
+            .as("%d rows at effort %s", rows, effort)
+            .contains(IntStream.range(0, rows / 5).map(i -> 5 * i).toArray());
+      }
+    }
+  }
+
   private static VectorIndex openPaged(byte[] file, VectorIndex built) {
     return VectorIndexFormat.openPaged(
         "index", MemorySegment.ofArray(file), built.vectors(), e -> e.inContext("reported"));
@@ -186,6 +215,11 @@ class IndexFamiliesTest {
 
   /// Builds an index over enough rows that it does not prefer an exact scan.
   private static VectorIndex buildSearchable(IndexType type) {
+    return buildSearchable(type, /* rows= */ 600, row -> row);
+  }
+
+  /// Builds an index in which each row has the vector that `source` selects.
+  private static VectorIndex buildSearchable(IndexType type, int rows, IntUnaryOperator source) {
     IndexFamily family = IndexFamilies.of(type);
     DataType dataType =
         Stream.of(DataType.FLOAT_VECTOR, DataType.BINARY_VECTOR, DataType.SPARSE_FLOAT_VECTOR)
@@ -198,10 +232,13 @@ class IndexFamiliesTest {
                 each -> VectorMetrics.supports(dataType, each) && family.supportsMetric(type, each))
             .findFirst()
             .orElseThrow();
+    Column distinct = vectors(dataType, rows);
+    ColumnBuilder vectors = new ColumnBuilder(dataType, distinct.dim(), rows);
+    IntStream.range(0, rows).map(source).forEach(row -> vectors.addFrom(distinct, row));
     return VectorIndexBuilder.build(
         IndexParams.parseBuild(type, Map.of()),
         metric,
-        vectors(dataType, /* rows= */ 600),
+        vectors.build(),
         BuildContext.singleThreaded(/* seed= */ 1));
   }
 

@@ -18,6 +18,7 @@ import io.elanus.engine.index.vector.spi.IndexFileReader;
 import io.elanus.engine.index.vector.spi.IndexFileWriter;
 import java.lang.foreign.MemorySegment;
 import java.lang.ref.WeakReference;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /// The *families* of equal or almost equal rows of a graph index. Only a family's *leader* is a
@@ -44,8 +45,8 @@ public final class NearDuplicates {
   private static final int FOLLOWERS = 19;
   private static final int FAMILY_INTS = 3;
 
-  /// With fewer rows, a search visits most of the graph anyway.
-  private static final int MIN_ROWS = 128;
+  /// Fewer rows have no families, and are searched by a scan.
+  public static final int MIN_ROWS = 128;
 
   /// Covers the relative rounding error of distances.
   private static final float RADIUS_SLACK = 1.001f;
@@ -251,17 +252,19 @@ public final class NearDuplicates {
     if (best < ExactScan.minCompetitiveSimilarity(rows, params, out)) {
       return;
     }
-    // Copies tie, so the first `k` are as good as any.
-    int remaining = radius == 0 ? out.k() : Integer.MAX_VALUE;
-    for (int i = startOf(family), end = endOf(family); i < end && remaining > 0; ) {
+    // All copies are offered, because the caller breaks their tie by primary key and age.
+    for (int i = startOf(family), end = endOf(family); i < end; ) {
       WorkScope.checkCancelled();
       int n = 0;
-      for (; i < end && n < Math.min(BATCH, remaining); i++) {
+      for (; i < end && n < BATCH; i++) {
         scratch.ids[n] = followers.get(i);
         n += filter == null || filter.contains(scratch.ids[n]) ? 1 : 0;
       }
-      remaining -= n;
-      rows.scoreRows(queries.address(0), queries.factor(0), scratch.ids, n, scratch.similarities);
+      if (radius == 0) {
+        Arrays.fill(scratch.similarities, 0, n, similarity);
+      } else {
+        rows.scoreRows(queries.address(0), queries.factor(0), scratch.ids, n, scratch.similarities);
+      }
       ExactScan.offerGathered(rows, 0, params, scratch.ids, scratch.similarities, n, out);
     }
   }

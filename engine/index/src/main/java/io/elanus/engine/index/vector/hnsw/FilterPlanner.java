@@ -3,6 +3,7 @@ package io.elanus.engine.index.vector.hnsw;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
+import io.elanus.engine.index.vector.graph.NearDuplicates;
 import org.jspecify.annotations.Nullable;
 
 /// Chooses the cheapest strategy for a filtered graph search.
@@ -62,7 +63,7 @@ final class FilterPlanner {
       HnswGraph graph, MetricType metric, SearchParams params, @Nullable RowSet filter, int ef) {
     int rows = graph.rows;
     int matching = filter == null ? rows : filter.cardinality();
-    if (matching <= ef) {
+    if (matching <= ef || rows < NearDuplicates.MIN_ROWS) {
       return Strategy.EXACT;
     }
     if (params.isRange()) {

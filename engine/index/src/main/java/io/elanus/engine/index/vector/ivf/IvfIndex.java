@@ -353,7 +353,11 @@ public final class IvfIndex implements DenseIndex {
         offer(scratch, n);
       }
     }
-    rescorer.rescore(rows, scratch);
+    if (!rescorer.rescore(rows, scratch)) {
+      // The caller needs all copies of a vector to choose among them by primary key and age.
+      out.reset(out.k(), rows.metric());
+      probe(scratch, params, accepted, nprobe, out);
+    }
   }
 
   private static void offer(SearchScratch scratch, int n) {

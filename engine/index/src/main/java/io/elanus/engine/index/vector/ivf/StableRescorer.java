@@ -40,7 +40,9 @@ record StableRescorer(double candidatesPerHit, int minCandidates) {
 
   /// Rescores the candidates in `scratch.reservoir`, and offers the hits to the empty collector of
   /// the first query in `scratch`.
-  void rescore(VectorRows rows, SearchScratch scratch) {
+  ///
+  /// @return false if the candidates end within a run of tied hits, which may then be incomplete
+  boolean rescore(VectorRows rows, SearchScratch scratch) {
     int count = scratch.reservoir.finish();
     long[] keys = scratch.reservoir.sortedKeys();
     QueryBatch queries = scratch.queries;
@@ -63,6 +65,11 @@ record StableRescorer(double candidatesPerHit, int minCandidates) {
         offer(rows, keys[i], out);
       }
     }
+    if (count < candidateCount(out.k())) {
+      return true;
+    }
+    float last = ScoredId.similarity(keys[count - 1]);
+    return last != ScoredId.similarity(keys[count - 2]) || rows.toScore(last) != out.worstScore();
   }
 
   /// Returns false if the candidates run out.
