@@ -293,6 +293,8 @@ def test_reads_return_the_last_row_of_an_insert_whatever_its_partition(server):
         assert sorted((hit["id"], hit["tenant"]) for hit in hits) == [(key, key + 2) for key in range(20)]
         hits = server.rest("entities/search", collectionName="repeats", data=[[1, 0]], limit=1, outputFields=["tenant"])
         assert [(hit["id"], hit["tenant"]) for hit in hits] == [(0, 2)]
+        second = server.rest("entities/query", collectionName="repeats", filter="tenant in [10, 11]", outputFields=["tenant"])
+        assert [(row["id"], row["tenant"]) for row in second] == [(8, 10), (9, 11), (10, 11), (11, 11)]
         assert server.rows("repeats", ["count(*)"]) == [{"count(*)": 60}]
 
     fields = [{"fieldName": "id", "dataType": "Int64", "isPrimary": True},

@@ -14,6 +14,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests that a filter and a score mean the same in every kind of request.
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
@@ -134,6 +136,28 @@ class FilterMeaningIT {
 
     post("entities/delete", FILTER, OPTIONS);
     assertThat(ids("entities/query", "'filter':'id > 0'")).containsExactly(2, 3);
+  }
+
+  /// The longer insert has too many rows of its key to give each a timestamp of its own.
+  @ParameterizedTest
+  @ValueSource(ints = {30, 5000})
+  void readsReturnTheLastMatchingRowOfAnInsertInAnyPartition(int rows) {
+    create("repeated" + rows, /* hasPartitionKey= */ true);
+    List<String> data = new ArrayList<>();
+    for (int i = 0; i < rows; i++) {
+      data.add("{'id':1,'tenant':" + i + ",'v':[1,0],'text':'a'}");
+    }
+    post("entities/insert", "'data':" + data);
+
+    for (int last = rows - 30; last < rows; last++) {
+      String filter = "'outputFields':['tenant'],'filter':'tenant <= " + last + "'";
+      for (JsonElement found :
+          List.of(post("entities/query", filter), post("entities/search", VECTOR, filter))) {
+        assertThat(found.getAsJsonArray().asList())
+            .extracting(each -> each.getAsJsonObject().get("tenant").getAsInt())
+            .containsExactly(last);
+      }
+    }
   }
 
   @Test

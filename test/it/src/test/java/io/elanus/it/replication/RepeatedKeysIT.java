@@ -117,6 +117,29 @@ class RepeatedKeysIT {
     checkAfterRewrites(tags);
   }
 
+  @Test
+  void lastMatchingRowOfAnInsertWinsOnBothClusters() {
+    // More rows of each key than the insert can give timestamps of their own.
+    List<String> rows =
+        IntStream.range(0, 1100).boxed().flatMap(tag -> rows(_ -> tag).stream()).toList();
+    try (Site west = Site.inMemory("west")) {
+      east.add(west);
+      insert(rows);
+      east.assertAgreesWith(west);
+      checkLastMatches(west);
+      east.flush("a");
+      east.rest().compact("a");
+      east.restart();
+      checkLastMatches(east);
+    }
+  }
+
+  private static void checkLastMatches(Site site) {
+    for (int last = 1090; last < 1100; last++) {
+      assertThat(tagsOf(site.query("a", "tag <= " + last))).hasSize(KEYS).containsOnly(last);
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void lastFileOfAnImportWins(boolean isReplicated) throws IOException {

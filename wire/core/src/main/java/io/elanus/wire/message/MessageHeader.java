@@ -53,7 +53,8 @@ public record MessageHeader(
   /// The property with the [WriteReceipt] in base64.
   private static final String RECEIPT = "_rc";
 
-  /// The property that marks an insert whose keys all occur again later in its transaction.
+  /// The property that marks an insert whose keys all occur again later in its transaction. Its
+  /// value is the number of ticks by which the rows precede the commit, or empty for one.
   private static final String SUPERSEDED = "_ss";
 
   public MessageHeader {
@@ -140,16 +141,20 @@ public record MessageHeader(
         : WriteReceipt.readFrom(new ByteReader(Base64.getDecoder().decode(text)));
   }
 
-  /// Returns a copy for an insert whose keys all occur again later in its transaction. Such inserts
-  /// must be its first messages.
-  public MessageHeader asSuperseded() {
-    return withProperty(SUPERSEDED, "");
+  /// Returns a copy for an insert whose keys all occur again in each of `generations` later inserts
+  /// of its transaction. Such inserts must be its first messages, the oldest generation first.
+  public MessageHeader asSuperseded(int generations) {
+    return withProperty(SUPERSEDED, generations == 1 ? "" : Integer.toString(generations));
   }
 
-  /// Returns the MVCC timestamp of the rows of an insert (rule T-03). Superseded rows get the tick
-  /// before the commit's. That belongs to the same transaction, so no read sees them alone.
+  /// Returns the MVCC timestamp of the rows of an insert (rule T-03). Superseded rows precede the
+  /// commit by one tick per later generation. Each of these has a message, so that tick belongs to
+  /// the same transaction, and no read sees the rows alone.
   public HybridTs rowTs() {
-    return txnId != 0 && properties.containsKey(SUPERSEDED) ? timeTick.plus(-1) : timeTick;
+    String generations = txnId == 0 ? null : properties.get(SUPERSEDED);
+    return generations == null
+        ? timeTick
+        : timeTick.plus(generations.isEmpty() ? -1 : -Integer.parseInt(generations));
   }
 
   private MessageHeader withProperty(String key, String value) {

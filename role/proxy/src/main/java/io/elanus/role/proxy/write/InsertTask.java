@@ -16,18 +16,14 @@ import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.role.proxy.validation.NameValidator;
-import io.elanus.wire.message.Message;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /// Inserts rows: validates them, fills in auto ids, defaults and function outputs, routes them to
 /// shards and appends them to the WAL.
@@ -150,20 +146,17 @@ public final class InsertTask {
       ColumnBatch batch) {
     PrimaryKeys keys = WriteSteps.keysOf(collection, batch);
     // Within one partition, the order of the rows tells which one is the last.
-    BitSet repeats =
-        collection.partitionKey() == null
-            ? new BitSet()
-            : KeyedRows.repeatsOf(keys, /* keepsLast= */ true);
-    Map<VChannel, List<Message>> superseded = Map.of();
-    ColumnBatch lastRows = batch;
-    if (!repeats.isEmpty()) {
+    List<ColumnBatch> generations = List.of(batch);
+    if (collection.partitionKey() != null
+        && !KeyedRows.repeatsOf(keys, /* keepsLast= */ true).isEmpty()) {
       write.context().memory().grow(batch.sizeBytes());
-      superseded = RowRouter.inserts(collection, partition, batch.take(repeats.stream().toArray()));
-      lastRows =
-          batch.take(IntStream.range(0, batch.rows()).filter(row -> !repeats.get(row)).toArray());
+      generations = RowRouter.generations(collection, batch, keys);
     }
     return write
-        .insert(superseded, RowRouter.inserts(collection, partition, lastRows))
+        .insert(
+            generations.stream()
+                .map(rows -> RowRouter.inserts(collection, partition, rows))
+                .toList())
         .exceptionally(failure -> {
           throw toClientError(write, WireStatus.classify(failure));
         })

@@ -10,6 +10,7 @@ import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.wire.message.Message;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -17,6 +18,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Splits rows and primary keys into WAL messages per VChannel. Each insert message covers one
 /// partition, and large batches are split at about [#MAX_MESSAGE_BYTES].
@@ -26,7 +28,34 @@ final class RowRouter {
   /// Estimated heap that a consumer needs for a deleted key with its time tick and partition.
   private static final int DELETE_ENTRY_BYTES = 24;
 
+  /// Bounds the messages of a key that is repeated very often, since each takes a time tick.
+  private static final int MAX_SUPERSEDED_MESSAGES = 4096;
+
   private RowRouter() {}
+
+  /// Splits rows into *generations*: the last row of each key, the one before it, and so on. Once
+  /// they need about [#MAX_SUPERSEDED_MESSAGES] messages, the oldest one takes all remaining rows.
+  static List<ColumnBatch> generations(
+      CachedCollection collection, ColumnBatch rows, PrimaryKeys keys) {
+    int[] ages = new int[keys.size()];
+    int[] rowsByAge = new int[keys.size() + 1];
+    Map<Object, Integer> occurrences = new HashMap<>();
+    for (int row = keys.size() - 1; row >= 0; row--) {
+      ages[row] = occurrences.merge(keys.keyAt(row), 1, Integer::sum) - 1;
+      rowsByAge[ages[row]]++;
+    }
+    int maxAge = 0;
+    int messages = 0;
+    while (rowsByAge[maxAge + 1] > 0 && messages < MAX_SUPERSEDED_MESSAGES) {
+      messages += Math.min(rowsByAge[++maxAge], collection.partitioner().groupCount());
+    }
+    List<RowPartitioner.RowList> generations =
+        Stream.generate(RowPartitioner.RowList::new).limit(maxAge + 1L).toList();
+    for (int row = 0; row < ages.length; row++) {
+      generations.get(Math.min(ages[row], maxAge)).add(row);
+    }
+    return generations.stream().map(generation -> rows.take(generation.toArray())).toList();
+  }
 
   /// Returns the messages that insert `rows`. `partition` is ignored if the collection has a
   /// partition key.

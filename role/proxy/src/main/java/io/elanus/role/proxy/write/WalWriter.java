@@ -76,8 +76,8 @@ public final class WalWriter {
     private final WriteProgress progress = new WriteProgress();
     private volatile @Nullable IdempotentWrite idempotency;
 
-    /// The messages that precede each VChannel's part of the running [#insert].
-    private volatile Map<VChannel, List<Message>> supersededRows = Map.of();
+    /// The earlier generations of the running [#insert], newest first.
+    private volatile List<Map<VChannel, List<Message>>> supersededRows = List.of();
 
     /// The start of the range of generated ids, or 0.
     private volatile long firstId;
@@ -223,19 +223,25 @@ public final class WalWriter {
       return appends.size() == 1 ? appends.getFirst() : Futures.allOf(appends);
     }
 
-    /// Like [#append] for an insert, of which `superseded` has the rows whose keys occur again in
-    /// `messages`.
-    CompletableFuture<Void> insert(
-        Map<VChannel, List<Message>> superseded, Map<VChannel, List<Message>> messages) {
-      supersededRows = superseded;
-      return append(messages, WriteProgress.Outcome.COMPLETE)
-          .whenComplete((_, _) -> supersededRows = Map.of());
+    /// Like [#append] for an insert, given the messages of its
+    /// [generations][RowRouter#generations].
+    CompletableFuture<Void> insert(List<Map<VChannel, List<Message>>> generations) {
+      supersededRows = generations.subList(1, generations.size());
+      return append(generations.getFirst(), WriteProgress.Outcome.COMPLETE)
+          .whenComplete((_, _) -> supersededRows = List.of());
     }
 
     private List<WalMessage> messagesOf(
         MessageHeader header, List<Message> bodies, WriteProgress.Outcome outcome) {
-      List<Message> superseded = supersededRows.getOrDefault(header.vchannel(), List.of());
-      List<Message> all = new ArrayList<>(superseded);
+      List<Message> all = new ArrayList<>();
+      List<Integer> ages = new ArrayList<>();
+      List<Map<VChannel, List<Message>>> superseded = supersededRows;
+      for (int age = superseded.size(); age > 0; age--) {
+        for (Message body : superseded.get(age - 1).getOrDefault(header.vchannel(), List.of())) {
+          all.add(body);
+          ages.add(age);
+        }
+      }
       all.addAll(bodies);
       IdempotentWrite keyed = idempotency;
       List<WalMessage> messages =
@@ -243,9 +249,10 @@ public final class WalWriter {
               keyed == null
                   ? all.stream().map(body -> new WalMessage(header, body)).toList()
                   : keyed.messagesOf(header, all, outcome, firstId));
-      messages
-          .subList(0, superseded.size())
-          .replaceAll(each -> each.withHeader(each.header().asSuperseded()));
+      for (int i = 0; i < ages.size(); i++) {
+        WalMessage message = messages.get(i);
+        messages.set(i, message.withHeader(message.header().asSuperseded(ages.get(i))));
+      }
       return messages;
     }
 
