@@ -84,8 +84,9 @@ def differing_columns(file, rows):
 def compare(server, directories):
     verdicts = Counter()
     for file in sorted(file for each in directories for file in each.rglob("*") if file.suffix in (".csv", ".json", ".jsonl", ".parquet")):
+        server.rest("collections/drop", collectionName="file")  # A replacement would keep the types of the previous file.
         try:
-            result = server.json("import", file, "--collection", "file", "--replace", "--model", "none")
+            result = server.json("import", file, "--collection", "file", "--model", "none")
         except Failure as failure:
             verdict, detail = "rejected", str(failure).splitlines()[-1]
         else:

@@ -50,7 +50,9 @@ def measure(server, tree, model, sentences):
     (tree / "secrets.txt").write_text("password")
     listed = subprocess.check_output(["git", "ls-files", "-coz", "--exclude-standard"], cwd=tree, text=True).split("\0")
     texts = {name: text for name in listed if "/." not in f"/{name}" and (tree / name).is_file() and (text := text_of(tree / name).strip())}
-    stored = {row["path"] for row in sync("folder", "--replace", "--model", model)}
+    for name in "folder", "fresh":
+        server.rest("collections/drop", collectionName=name)  # A replacement would keep the analyzer of the previous tree.
+    stored = {row["path"] for row in sync("folder", "--model", model)}
 
     rng, queries = random.Random(1), {}
     for name in rng.sample(sorted(texts), len(texts)):
@@ -65,7 +67,7 @@ def measure(server, tree, model, sentences):
     (tree / renamed).rename(tree / f"moved-{Path(renamed).name}")
     (tree / "added.csv").write_text("name,count\n" + "kite,1\n" * 1000)
     (tree / "README.md").write_text("A new first line.\n\n" + texts.get("README.md", ""))
-    is_equal = sync("folder") == sync("fresh", "--replace", "--model", "none")
+    is_equal = sync("folder") == sync("fresh", "--model", "none")
     report(tree.name, files=len(texts), missing=sorted(set(texts) - stored), ignored=sorted(stored - set(listed)),
            sentences=len(queries), missed=missed, sync_equals_import=is_equal)
     return len(stored & set(texts)) >= 0.95 * len(texts) and stored <= set(listed) and not missed and is_equal

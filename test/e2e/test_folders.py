@@ -238,11 +238,8 @@ def test_an_append_and_the_kind_of_input_are_remembered_too(server, tmp_path):
     command = "import", tmp_path / "mixed", "--collection", "mixed", "--model", "none"
     write(tmp_path / "mixed", {"a.csv": "id,name\n1,Kite\n", "b.txt": "The salary is confidential.", "c.txt": "So is this."})
     server.run(*command, "--as", "tables")
-    server.rest("collections/alter_properties", collectionName="mixed",
-                properties={"collection.ttl.seconds": 3600, "collection.insertRate.max.mb": 0, "owner": "ann"})
-    assert "will not have the properties [owner]" in server.run(*command, "--replace").stderr
+    server.run(*command, "--replace")
     assert [row["name"] for row in server.rows("mixed")] == ["Kite"]
-    assert {"key": "collection.ttl.seconds", "value": "3600"} in server.rest("collections/describe", collectionName="mixed")["properties"]
 
 
 def test_the_lines_of_an_unquoted_key_are_no_rows(server, tmp_path):

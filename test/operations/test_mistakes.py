@@ -130,6 +130,27 @@ def test_of_two_imports_the_later_one_completes(server, tmp_path):
     assert names_in(server, "twice") == ["second"] and not staged()
 
 
+def test_a_replacement_does_not_undo_a_concurrent_change(server, tmp_path):
+    def staged():
+        return [name for name in server.rest("collections/list") if name.startswith("altered__")]
+
+    server.run(*importing(tmp_path, "altered", "old"))
+    with suspended(server, importing(tmp_path, "altered", *["new"] * 20_000), staged) as command:
+        server.rest("collections/alter_properties", collectionName="altered", properties={"elanus.insert.onConflict": "error"})
+        assert "was altered during the import" in resume(command) and command.returncode == 1
+    assert names_in(server, "altered") == ["old"] and not staged()
+
+
+def test_a_replacement_fails_without_the_privilege_to_keep_a_part(server, tmp_path):
+    server.run(*importing(tmp_path, "parted", "old"))
+    user = add_user(server, "loader", ("DatabaseAdmin", "*"), ("CollectionReadOnly", "*"),
+                    *((privilege, "*") for privilege in ("Insert", "Upsert", "Delete", "CreateIndex", "Load")))
+    server.run(*importing(tmp_path, "parted", "kite"), ELANUS_TOKEN=user)
+    server.rest("partitions/create", collectionName="parted", partitionName="spring")
+    assert "CreatePartition" in server.run(*importing(tmp_path, "parted", "owl"), status=1, ELANUS_TOKEN=user).stderr
+    assert names_in(server, "parted") == ["kite"]
+
+
 def test_a_replacement_does_not_publish_a_renamed_column(server, tmp_path):
     file = tmp_path / "staff.csv"
     file.write_text("id,name,ssn\n1,Ann,123\n")

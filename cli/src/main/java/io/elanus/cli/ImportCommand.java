@@ -2,7 +2,6 @@ package io.elanus.cli;
 
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.base.schema.PropertyKeys;
 import io.elanus.cli.client.CollectionDefinition;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.RemoteCollection;
@@ -11,13 +10,14 @@ import io.elanus.cli.source.Input;
 import io.elanus.cli.source.ReadOptions;
 import io.elanus.cli.source.RowConverter;
 import io.elanus.cli.terminal.Terminal;
+import io.elanus.wire.meta.WritePolicy;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -85,7 +85,8 @@ final class ImportCommand implements Command {
       --skip-invalid         Omits the rows with an invalid value or a repeated key instead of failing.
       --dry-run              Prints the schema and checks every row, but changes nothing.
       --replace              Replaces an existing collection of that name once the new one is complete. Its
-                             aliases, grants, time to live and quotas are kept.
+                             definition, aliases and grants are kept, unless an option or the input
+                             requires a change. Each change is named.
       --append               Writes to an existing collection, after checking every row. Rows replace those
                              with the same primary key.
     """;
@@ -158,36 +159,33 @@ final class ImportCommand implements Command {
     boolean exists = appends || (syncs && target.exists());
     boolean isDryRun = invocation.has("dry-run");
     CollectionDefinition exported = input.exportedCollection();
+    CollectionDefinition old = invocation.has("replace") ? selection.existing() : null;
+    Replacement replacement = old == null ? null : new Replacement(old, target.replicas());
     CollectionDefinition definition =
-        define(invocation, target, options, input, exists ? target.describe() : exported, exists);
-    CollectionSchema schema = definition.schema();
-    if (appends && exported != null) {
-      ServerModels.checkSameWeights(exported.schema(), schema);
+        define(invocation, target, options, input, replacement, exists);
+    if (replacement != null) {
+      definition = options.successor(replacement, definition, exported != null, selection);
+      replacement.report(target, definition, exported, terminal);
     }
+    CollectionSchema schema = definition.schema();
     if (!terminal.json() && !(syncs && exists)) {
       terminal.out().println(SchemaReport.table(schema) + System.lineSeparator());
     }
     RowConverter converter =
         appends || exported != null
             ? RowConverter.forDeclared(schema, /* isExport= */ exported != null)
-            : exists
+            : exists || replacement != null
                 ? RowConverter.forSynchronized(schema, options.typedColumns())
                 : RowConverter.forInferred(schema, options.typedColumns());
-    RowWriter writer =
-        new RowWriter(
-            input,
-            definition,
-            converter,
-            invocation.has("skip-invalid"),
-            /* marksRows= */ !appends && exported == null,
-            terminal);
+    RowWriter writer = writer(invocation, input, definition, converter, replacement != null);
     long rows = isDryRun || appends || syncs || writer.embeds() ? writer.check(exists) : 0;
     ObjectNode json = JsonNodeFactory.instance.objectNode().put("collection", target.name());
     String summary;
     Map<String, Long> kept = Map.of();
     if (syncs && (exists || !isDryRun)) {
       if (!exists) {
-        create(invocation, target, definition, selection, /* writer= */ null);
+        create(
+            invocation, target, definition, selection, /* writer= */ null, /* replacement= */ null);
       } else if (!isDryRun) {
         target.load(terminal);
       }
@@ -205,19 +203,43 @@ final class ImportCommand implements Command {
       rows =
           appends
               ? writer.append(target)
-              : create(invocation, target, definition, selection, writer);
+              : create(invocation, target, definition, selection, writer, replacement);
       summary = "Imported " + Terminal.count(rows, "row") + " into " + target + ".";
     }
     json.put("rows", rows).put("skipped", writer.skippedRows()).put("imported", !isDryRun);
-    input.skippedFiles().lines().forEach(terminal::note);
+    printResult(json.set("fields", SchemaReport.json(schema)), summary, writer, terminal);
+    noteKeptRows(kept, terminal);
+    return kept.isEmpty();
+  }
+
+  private static RowWriter writer(
+      Invocation invocation,
+      Input input,
+      CollectionDefinition definition,
+      RowConverter converter,
+      boolean replaces) {
+    RowWriter writer =
+        new RowWriter(
+            input,
+            definition,
+            converter,
+            invocation.has("skip-invalid"),
+            /* marksRows= */ !invocation.has("append") && !converter.isExport(),
+            invocation.terminal());
+    if (replaces && definition.hasUniqueKeys()) {
+      writer.requireDistinctKeys();
+    }
+    return writer;
+  }
+
+  private static void printResult(
+      ObjectNode json, String summary, RowWriter writer, Terminal terminal) {
+    writer.input().skippedFiles().lines().forEach(terminal::note);
     terminal.result(
-        json.set("skippedFiles", input.skippedFiles().json())
-            .set("fields", SchemaReport.json(schema)),
+        json.set("skippedFiles", writer.input().skippedFiles().json()),
         writer.skippedRows() == 0
             ? summary
             : summary + " Skipped " + Terminal.count(writer.skippedRows(), "invalid row") + ".");
-    noteKeptRows(kept, terminal);
-    return kept.isEmpty();
   }
 
   private static void noteKeptRows(Map<String, Long> rowsByFault, Terminal terminal) {
@@ -227,23 +249,25 @@ final class ImportCommand implements Command {
                 .formatted(Terminal.cell(fault, 500), Terminal.count(count, "earlier row"))));
   }
 
-  /// Returns the definition that the rows are converted to.
-  ///
-  /// @param given that of the target if it `exists`, or else of the export, or null
+  /// Returns the definition of the target if the rows go to one that `exists`, and otherwise that
+  /// of the export or an inferred one.
   private static CollectionDefinition define(
       Invocation invocation,
       RemoteCollection target,
       SchemaOptions options,
       Input input,
-      @Nullable CollectionDefinition given,
+      @Nullable Replacement replacement,
       boolean exists) {
+    CollectionDefinition exported = input.exportedCollection();
+    CollectionDefinition given = exists ? target.describe() : exported;
     ServerModels models =
         new ServerModels(target.client(), invocation.terminal(), invocation.has("dry-run"));
-    if (invocation.has("sync") && input.exportedCollection() != null) {
+    if (invocation.has("sync") && exported != null) {
       throw new UsageException("--sync does not apply to an export; use --append or --replace");
     }
     if (given == null) {
-      return options.infer(input, target.name(), models);
+      CollectionSchema old = replacement == null ? null : replacement.old().schema();
+      return options.infer(input, target.name(), old, models);
     }
     if (invocation.has("sync")) {
       options.checkMatches(given);
@@ -267,6 +291,8 @@ final class ImportCommand implements Command {
     if (!exists) {
       models.checkConsent(given.schema(), invocation.options("model"), invocation.has("yes"));
       models.installFor(given.schema());
+    } else if (exported != null) {
+      ServerModels.checkSameWeights(exported.schema(), given.schema());
     }
     return given;
   }
@@ -394,53 +420,49 @@ final class ImportCommand implements Command {
       RemoteCollection target,
       CollectionDefinition definition,
       SelectionOptions selection,
-      @Nullable RowWriter writer) {
+      @Nullable RowWriter writer,
+      @Nullable Replacement replacement) {
     Terminal terminal = invocation.terminal();
-    String prefix =
-        target.name().substring(0, Math.min(target.name().length(), MAX_STAGING_PREFIX))
-            + STAGING_INFIX;
-    for (String name : CollectionsCommand.names(target.client(), target.database())) {
-      if (name.matches(Pattern.quote(prefix) + "\\p{XDigit}{8}")) {
-        terminal.note("dropping " + name + ", which an unfinished import has left");
-        target.sibling(name).erase();
-      }
-    }
-    RemoteCollection staging =
-        target.sibling(prefix + HexFormat.of().toHexDigits(new SecureRandom().nextInt()));
+    RemoteCollection staging = newStaging(target, terminal);
     Map<String, String> temporary =
-        writer != null && writer.isExport() ? definition.copyProperties() : Map.of();
+        new TreeMap<>(replacement == null ? Map.of() : replacement.placeholders());
+    if (writer != null && writer.isExport()) {
+      temporary.putAll(definition.copyProperties());
+    }
+    // The quotas are meant for the clients of the collection, and would stop the import.
+    Set<String> quotas = definition.quotaKeys();
     invocation.onAbort(() -> discard(staging, terminal, "nothing was imported"));
     Map<String, String> properties = new TreeMap<>(temporary);
     properties.putAll(selection.properties());
-    staging.create(definition, properties);
+    staging.create(definition.withoutProperties(quotas), properties);
     invocation.onAbort(() ->
         discard(
             staging,
             terminal,
             "nothing was imported, because a later import of " + target + " has taken over"));
     staging.createParts(definition, terminal::note);
+    List<String> groups = replacement == null ? List.of() : replacement.replicaGroups();
+    if (definition.readsOnInsert() && !temporary.containsKey(WritePolicy.ON_CONFLICT)) {
+      staging.load(terminal, groups);
+    }
     long rows = writer == null ? 0 : writer.insert(staging);
     staging.resetProperties(temporary.keySet(), definition);
-    staging.load(terminal);
+    staging.load(terminal, groups);
     long stored = staging.count("");
     // Rows with a time to live may have expired already.
     if (stored > rows || (stored < rows && !definition.hasTimeToLive())) {
       throw new CommandException("the server has %d rows instead of %d".formatted(stored, rows));
     }
-    boolean replaces = writer != null && invocation.has("replace") && target.exists();
-    if (writer != null && replaces) {
+    staging.resetProperties(quotas, definition);
+    if (writer != null && replacement != null) {
       checkHasMostRows(invocation, target, rows, writer.skippedRows());
       Synchronizer.checkReplaceable(target, writer.input(), terminal);
-      // Only now, because its quotas would have applied to the import.
-      Map<String, String> inherited = inheritedProperties(target.describe(), definition, terminal);
-      if (!inherited.isEmpty()) {
-        staging.setProperties(inherited);
-      }
+      replacement.checkUnchanged(target);
     }
     // The server may apply the request although its response is lost.
     invocation.onAbort(
         () -> discard(staging, terminal, "the import may have completed; check " + target));
-    if (replaces) {
+    if (replacement != null) {
       target
           .client()
           .rest("collections/replace", target.request().put("successorName", staging.name()));
@@ -453,27 +475,18 @@ final class ImportCommand implements Command {
     return rows;
   }
 
-  /// Returns the properties of a replaced collection that do not depend on its schema, such as the
-  /// time to live, the replicas and the quotas. Names the others, which are lost.
-  private static Map<String, String> inheritedProperties(
-      CollectionDefinition old, CollectionDefinition successor, Terminal terminal) {
-    Map<String, String> inherited = new TreeMap<>();
-    List<String> lost = new ArrayList<>();
-    old.properties()
-        .forEach((key, value) -> {
-          if (key.startsWith("collection.") || key.equals("timezone")) {
-            inherited.put(key, value);
-          } else if (!key.startsWith("elanus.import.")
-              && !key.equals(CollectionDefinition.CHECKPOINT_PROPERTY)
-              && !key.equals(PropertyKeys.MAX_FIELD_ID)
-              && !successor.properties().containsKey(key)) {
-            lost.add(key);
-          }
-        });
-    if (!lost.isEmpty()) {
-      terminal.note("warning: the new collection will not have the properties " + lost);
+  /// Returns an unused name for a staging collection, and drops those of earlier imports.
+  private static RemoteCollection newStaging(RemoteCollection target, Terminal terminal) {
+    String prefix =
+        target.name().substring(0, Math.min(target.name().length(), MAX_STAGING_PREFIX))
+            + STAGING_INFIX;
+    for (String name : CollectionsCommand.names(target.client(), target.database())) {
+      if (name.matches(Pattern.quote(prefix) + "\\p{XDigit}{8}")) {
+        terminal.note("dropping " + name + ", which an unfinished import has left");
+        target.sibling(name).erase();
+      }
     }
-    return inherited;
+    return target.sibling(prefix + HexFormat.of().toHexDigits(new SecureRandom().nextInt()));
   }
 
   private static void checkHasMostRows(

@@ -57,6 +57,7 @@ final class RowWriter {
   private long skippedRows;
   private int passes;
   private boolean appends;
+  private boolean needsDistinctKeys;
 
   /// Creates a writer.
   ///
@@ -83,6 +84,11 @@ final class RowWriter {
             .map(function -> function.inputs().getFirst())
             .toList();
     this.batchRows = embeds() ? EMBEDDED_BATCH_ROWS : BATCH_ROWS;
+  }
+
+  /// Makes a repeated key an invalid row even in an export.
+  void requireDistinctKeys() {
+    needsDistinctKeys = true;
   }
 
   Input input() {
@@ -318,7 +324,11 @@ final class RowWriter {
   }
 
   private String partitionOf(Row row) {
-    return isExport ? row.values().path(CollectionDefinition.PARTITION_COLUMN).asString("") : "";
+    // A replacement may keep a partition key that the exported collection did not have.
+    boolean isRouted = !appends && definition.partitions().isEmpty();
+    return isExport && !isRouted
+        ? row.values().path(CollectionDefinition.PARTITION_COLUMN).asString("")
+        : "";
   }
 
   /// The server would store both rows, but return only one of them.
@@ -326,7 +336,7 @@ final class RowWriter {
     Page page = pageOf(columns);
     // One exported file repeats a key only where the collection did, in different partitions. A new
     // collection keeps those rows, but in an append one would replace the other.
-    if (page == null || (isExport && input.fileCount() == 1 && !appends)) {
+    if (page == null || (isExport && input.fileCount() == 1 && !appends && !needsDistinctKeys)) {
       return rows;
     }
     List<Row> distinct = new ArrayList<>();

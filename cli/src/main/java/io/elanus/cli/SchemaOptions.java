@@ -13,7 +13,9 @@ import io.elanus.cli.source.RowConverter;
 import io.elanus.cli.source.SchemaInference;
 import io.elanus.cli.source.SchemaInference.Choices;
 import io.elanus.cli.source.SchemaInference.Model;
+import io.elanus.cli.source.SchemaMerge;
 import io.elanus.frontend.grpc.convert.KeyValuePairs;
+import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -115,15 +117,22 @@ final class SchemaOptions {
   }
 
   /// Returns the definition of the collection `name` for `input`, and installs its model.
-  CollectionDefinition infer(Input input, String name, ServerModels models) {
-    SchemaInference inference = new SchemaInference(input, choices, invocation.terminal()::note);
+  ///
+  /// @param old the schema of the collection to replace, or null
+  CollectionDefinition infer(
+      Input input, String name, @Nullable CollectionSchema old, ServerModels models) {
+    SchemaInference inference =
+        new SchemaInference(input, choices, old, invocation.terminal()::note);
+    ModelId modelId = model(old);
     boolean hasText = !inference.embeddedColumns().isEmpty();
     boolean namesModel = invocation.has("model") && !modelName.equals(NO_MODEL);
     if (!hasText && (namesModel || invocation.has("analyzer") || invocation.has("split"))) {
       throw new UsageException(
           "--model, --analyzer and --split need --embed, because a list of numbers is taken for the vector");
     }
-    if (inference.needsMultilingualModel() && !invocation.has("model")) {
+    if (inference.needsMultilingualModel()
+        && !invocation.has("model")
+        && modelId.name().equals(DEFAULT_MODEL)) {
       invocation
           .terminal()
           .note(
@@ -131,20 +140,61 @@ final class SchemaOptions {
     }
     Model model;
     try {
-      model =
-          !hasText || modelName.equals(NO_MODEL)
-              ? null
-              : models.install(ModelId.unpinned(modelName));
+      model = !hasText || modelId.name().equals(NO_MODEL) ? null : models.install(modelId);
     } catch (CommandException e) {
       throw new CommandException(e.getMessage() + "; --model none searches by keywords alone", e);
     }
     CollectionSchema schema = inference.schema(name, model);
-    if (invocation.has("metric")
-        && modelName.equals(NO_MODEL)
-        && schema.fields().stream().noneMatch(field -> field.type() == DataType.FLOAT_VECTOR)) {
-      throw new UsageException("--metric applies to dense vectors, and the collection has none");
+    if (old == null && modelName.equals(NO_MODEL)) {
+      checkMetricApplies(schema);
     }
     return CollectionDefinition.of(schema, metric);
+  }
+
+  private void checkMetricApplies(CollectionSchema schema) {
+    if (invocation.has("metric") && schema.fields().stream().noneMatch(Replacement::takesMetric)) {
+      throw new UsageException("--metric applies to dense vectors, and the collection has none");
+    }
+  }
+
+  /// A collection that is searched by text keeps its local model, or its lack of one.
+  private ModelId model(@Nullable CollectionSchema old) {
+    if (old == null || old.functions().isEmpty()) {
+      return ModelId.unpinned(modelName);
+    }
+    return ModelId.allOf(old)
+        .filter(model -> !invocation.has("model") || model.name().equals(modelName))
+        .findFirst()
+        .orElse(ModelId.unpinned(invocation.option("model", NO_MODEL)));
+  }
+
+  /// Returns the definition that a replacement gets with these options.
+  ///
+  /// @param fresh the definition in the input if that `isExport`, or else the inferred one
+  CollectionDefinition successor(
+      Replacement replacement,
+      CollectionDefinition fresh,
+      boolean isExport,
+      SelectionOptions selection) {
+    SchemaMerge.Request request =
+        new SchemaMerge.Request(
+            isExport,
+            invocation.has("embed"),
+            !isExport && invocation.has("model"),
+            invocation.has("analyzer"),
+            fieldNames(invocation.options("omit")),
+            fieldNames(typedColumns()));
+    CollectionDefinition successor =
+        replacement.successor(
+            fresh, request, invocation.has("metric") ? metric : null, selection.properties());
+    if (!invocation.has("dry-run") || modelName.equals(NO_MODEL)) {
+      checkMetricApplies(successor.schema()); // A dry run may lack the model, and so its vectors.
+    }
+    return successor;
+  }
+
+  private static Set<String> fieldNames(Collection<String> columns) {
+    return columns.stream().map(RowConverter::fieldName).collect(Collectors.toSet());
   }
 
   /// Checks that an existing collection has what the options ask for, so that the command that
@@ -166,9 +216,7 @@ final class SchemaOptions {
             .map(function -> function.inputs().getFirst())
             .collect(Collectors.toSet());
     return switch (option) {
-      case "embed" ->
-          texts.equals(
-              choices.embed().stream().map(RowConverter::fieldName).collect(Collectors.toSet()));
+      case "embed" -> texts.equals(fieldNames(choices.embed()));
       case "split" -> DerivedFields.passageOf(schema) != null;
       case "model" ->
           modelName.equals(

@@ -34,10 +34,14 @@ final class SelectionOptions {
   /// input.
   private static final String APPEND_PROPERTY = "elanus.import.appended";
 
+  /// All properties that store a selection.
+  static final List<String> PROPERTIES = List.of(PROPERTY, ROOT_PROPERTY, APPEND_PROPERTY);
+
   private static final List<String> RESTRICTIONS = List.of("include", "exclude", "omit");
 
   /// These describe one input, so only a synchronization inherits them. Any import of JSON inherits
-  /// `rows`, and any import of a directory `as`, which skips the files of the other kind.
+  /// `rows`, any import of a directory `as`, which skips the files of the other kind, and a
+  /// replacement `null`.
   private static final List<String> OTHERS =
       List.of("no-ignore", "allow-secrets", "rows", "null", "as");
 
@@ -66,6 +70,11 @@ final class SelectionOptions {
     if (!invocation.has("reselect")) {
       inherit();
     }
+  }
+
+  /// Returns the target at the start of the command, or null if that is to create it.
+  @Nullable CollectionDefinition existing() {
+    return existing;
   }
 
   private String storedJson() {
@@ -101,7 +110,9 @@ final class SelectionOptions {
             options.put(name, narrow(name, values, values(name)));
           } else if (name.equals("as")
               ? Files.isDirectory(path)
-              : invocation.has("sync") || (name.equals("rows") && mayBeJson)) {
+              : invocation.has("sync")
+                  || (name.equals("rows") && mayBeJson)
+                  || (name.equals("null") && invocation.has("replace"))) {
             options.putIfAbsent(name, values);
           }
         });
@@ -260,7 +271,14 @@ final class SelectionOptions {
 
   /// Returns the properties of a collection that is created with these options.
   Map<String, String> properties() {
-    return options.isEmpty() ? Map.of() : Map.of(PROPERTY, json(), ROOT_PROPERTY, root());
+    Map<String, String> properties = new TreeMap<>();
+    if (!options.isEmpty()) {
+      properties.putAll(Map.of(PROPERTY, json(), ROOT_PROPERTY, root()));
+    }
+    if (!invocation.has("reselect") && !stored(APPEND_PROPERTY).equals("{}")) {
+      properties.put(APPEND_PROPERTY, stored(APPEND_PROPERTY));
+    }
+    return properties;
   }
 
   private String json() {

@@ -24,7 +24,10 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -51,6 +54,9 @@ public record CollectionDefinition(
   public static final String CHECKPOINT_PROPERTY = "elanus.migration";
 
   public static final String DEFAULT_PARTITION = "_default";
+
+  private static final Pattern QUOTA =
+      Pattern.compile("(collection|partition)\\.(\\w+Rate|diskProtection)\\..*");
 
   /// Returns the definition of a new collection with unique keys and an AUTOINDEX on each vector
   /// field.
@@ -145,6 +151,38 @@ public record CollectionDefinition(
   /// Returns whether rows expire.
   public boolean hasTimeToLive() {
     return PropertyKeys.ttlMs(properties()) > 0 || properties().containsKey(PropertyKeys.TTL_FIELD);
+  }
+
+  /// Returns whether an insert may not store a second row for a key.
+  public boolean hasUniqueKeys() {
+    return !properties().getOrDefault(WritePolicy.ON_CONFLICT, "allow").equalsIgnoreCase("allow");
+  }
+
+  /// Returns whether an insert depends on the stored rows, and so needs the collection loaded.
+  public boolean readsOnInsert() {
+    return hasUniqueKeys()
+        && (!"replace".equalsIgnoreCase(properties().get(WritePolicy.ON_CONFLICT))
+            || properties().containsKey(WritePolicy.VERSION_FIELD));
+  }
+
+  /// Returns the keys of the properties that limit rates or sizes.
+  public Set<String> quotaKeys() {
+    return properties().keySet().stream()
+        .filter(key -> QUOTA.matcher(key).matches())
+        .collect(Collectors.toSet());
+  }
+
+  /// Returns a copy without the properties `keys`.
+  public CollectionDefinition withoutProperties(Set<String> keys) {
+    Map<String, String> rest = properties();
+    rest.keySet().removeAll(keys);
+    return new CollectionDefinition(
+        description.toBuilder()
+            .clearProperties()
+            .addAllProperties(KeyValuePairs.toList(rest))
+            .build(),
+        indexes,
+        partitions);
   }
 
   /// Returns the properties that let a copy keep generated keys, computed vectors and the

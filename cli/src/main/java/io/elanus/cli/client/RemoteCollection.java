@@ -20,10 +20,12 @@ import io.elanus.wire.proto.milvus.DescribeCollectionRequest;
 import io.elanus.wire.proto.milvus.DescribeCollectionResponse;
 import io.elanus.wire.proto.milvus.DescribeIndexRequest;
 import io.elanus.wire.proto.milvus.GetLoadStateRequest;
+import io.elanus.wire.proto.milvus.GetReplicasRequest;
 import io.elanus.wire.proto.milvus.IndexDescription;
 import io.elanus.wire.proto.milvus.InsertRequest;
 import io.elanus.wire.proto.milvus.LoadCollectionRequest;
 import io.elanus.wire.proto.milvus.QueryRequest;
+import io.elanus.wire.proto.milvus.ReplicaInfo;
 import io.elanus.wire.proto.milvus.ShowPartitionsRequest;
 import io.elanus.wire.proto.milvus.UpsertRequest;
 import java.time.Duration;
@@ -233,15 +235,37 @@ public record RemoteCollection(ApiClient client, String database, String name) {
 
   /// Loads `replicas` replicas, in the default resource group unless that is 0, and waits.
   public void load(Terminal terminal, int replicas) {
+    load(terminal, LoadCollectionRequest.newBuilder().setReplicaNumber(replicas));
+  }
+
+  /// Loads one replica in each of `groups`, or the default ones if there is none, and waits.
+  public void load(Terminal terminal, List<String> groups) {
+    load(
+        terminal,
+        LoadCollectionRequest.newBuilder()
+            .setReplicaNumber(groups.size())
+            .addAllResourceGroups(
+                groups.stream().distinct().count() == 1 ? groups.subList(0, 1) : groups));
+  }
+
+  /// Returns the replicas, or none if the collection is not loaded or its load has failed.
+  public List<ReplicaInfo> replicas() {
+    GetReplicasRequest request =
+        GetReplicasRequest.newBuilder().setDbName(database).setCollectionName(name).build();
+    try {
+      return client.call(database, stub -> stub.getReplicas(request)).getReplicasList();
+    } catch (CommandException e) {
+      if (!e.isResponse()) {
+        throw e;
+      }
+      return List.of();
+    }
+  }
+
+  private void load(Terminal terminal, LoadCollectionRequest.Builder request) {
     client.call(
         database,
-        stub ->
-            stub.loadCollection(
-                LoadCollectionRequest.newBuilder()
-                    .setReplicaNumber(replicas)
-                    .setDbName(database)
-                    .setCollectionName(name)
-                    .build()));
+        stub -> stub.loadCollection(request.setDbName(database).setCollectionName(name).build()));
     try (Progress progress = new Progress(terminal, "loading", /* unit= */ "")) {
       while (!isLoaded()) {
         JsonNode state = client.rest("collections/get_load_state", request());

@@ -1,6 +1,7 @@
 package io.elanus.cli.source;
 
 import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
 import io.elanus.common.ingest.ExactJson;
 import java.lang.Character.UnicodeScript;
 import java.math.BigDecimal;
@@ -242,6 +243,34 @@ final class ColumnProfile {
 
   private boolean hasOnly(Kind... kinds) {
     return values > 0 && Set.of(kinds).containsAll(counts.keySet());
+  }
+
+  /// Returns whether the values are of the kind that `field` holds. One that is out of its range or
+  /// malformed is an invalid row, and no reason for another type.
+  boolean fits(FieldSchema field) {
+    return values == 0
+        || switch (field.type().kind()) {
+          case BOOLEAN -> hasOnly(Kind.BOOLEAN);
+          case INTEGER -> hasOnly(Kind.INTEGER);
+          case FLOAT, DOUBLE -> hasOnly(Kind.INTEGER, Kind.REAL);
+          case STRING ->
+              (field.type() != DataType.VARCHAR || stringType() == DataType.VARCHAR)
+                  && (isText || type().isString() || hasOnly(Kind.INTEGER, Kind.STRING));
+          case ARRAY -> fitsList(field.arrayElement());
+          case JSON, FLOAT_VECTOR, BYTE_VECTOR, SPARSE_VECTOR -> true;
+          case VECTOR_ARRAY, STRUCT_ARRAY -> false;
+        };
+  }
+
+  private boolean fitsList(DataType element) {
+    if (element.isFloating()) {
+      return hasOnly(Kind.EMPTY_LIST, Kind.INTEGER_LIST, Kind.REAL_LIST);
+    }
+    return hasOnly(
+        Kind.EMPTY_LIST,
+        element.isInteger()
+            ? Kind.INTEGER_LIST
+            : element == DataType.BOOL ? Kind.BOOLEAN_LIST : Kind.STRING_LIST);
   }
 
   /// Returns whether each of `rows` rows has another integer or string.

@@ -84,8 +84,7 @@ public final class DerivedFields implements AutoCloseable {
     boolean derives = !converter.isExport();
     this.primaryKey = schema.primaryKey();
     this.derivesKeys = derives && primaryKey.description().equals(KEY);
-    this.rowText =
-        derives ? find(schema, each -> each.equals(ROW_TEXT) || each.equals(ALL_TEXT)) : null;
+    this.rowText = derives ? joinedOf(schema) : null;
     this.passage = derives ? passageOf(schema) : null;
     this.checksum = marksRows ? checksumOf(schema) : null;
   }
@@ -205,6 +204,23 @@ public final class DerivedFields implements AutoCloseable {
   /// Returns whether the field with this description only repeats or summarizes others.
   public static boolean isRedundant(String description) {
     return Set.of(CHECKSUM, ROW_TEXT, ALL_TEXT).contains(description);
+  }
+
+  /// Returns whether this description tells an import how to fill its field.
+  static boolean isMarker(String description) {
+    return isRedundant(description)
+        || Set.of(KEY, HEADINGS, RowConverter.BASE64).contains(description)
+        || description.startsWith(PASSAGE);
+  }
+
+  /// Returns whether the texts of the field `text` are split into passages.
+  static boolean isSplit(CollectionSchema schema, String text) {
+    return find(schema, (PASSAGE + text)::equals) != null;
+  }
+
+  /// Returns the field that joins the columns of a row, or null.
+  static @Nullable FieldSchema joinedOf(CollectionSchema schema) {
+    return find(schema, each -> each.equals(ROW_TEXT) || each.equals(ALL_TEXT));
   }
 
   /// Returns whether the field with this description is a derived primary key.

@@ -1,5 +1,6 @@
 package io.elanus.cli.source;
 
+import io.elanus.base.config.Booleans;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
@@ -30,6 +31,9 @@ import tools.jackson.databind.JsonNode;
 /// Derives a schema from the first rows of an input. Later rows that contradict it are invalid,
 /// except that further keys of JSON rows go to the dynamic field.
 ///
+/// For a replacement, the key, the types and the searchable columns default to those of the old
+/// schema. [SchemaMerge] adds the rest of it.
+///
 /// Not thread-safe.
 public final class SchemaInference {
   private static final int MAX_SAMPLE_ROWS = 20_000;
@@ -43,6 +47,7 @@ public final class SchemaInference {
 
   static final int MAX_LENGTH = 65_535;
   static final int MAX_CAPACITY = 4096;
+  static final String ENABLE_ANALYZER = "enable_analyzer";
   private static final String DEFAULT_KEY = "id";
 
   /// The abbreviations count only at the end of a word, so that `members` is no vector.
@@ -83,8 +88,10 @@ public final class SchemaInference {
 
   private final Map<String, ColumnProfile> columns = new LinkedHashMap<>();
   private final Choices choices;
+  private final @Nullable CollectionSchema old;
   private final Consumer<String> notes;
   private final List<String> embedded;
+  private final boolean splits;
   private final boolean hasDocuments;
   private final int rows;
 
@@ -102,11 +109,14 @@ public final class SchemaInference {
 
   /// Reads the sample, and throws [CommandException] if it does not fit the choices.
   ///
+  /// @param old the schema of the collection to replace, or null
   /// @param notes receives the decisions that may surprise the user
-  public SchemaInference(Input input, Choices choices, Consumer<String> notes) {
+  public SchemaInference(
+      Input input, Choices choices, @Nullable CollectionSchema old, Consumer<String> notes) {
     this.choices = choices;
+    this.old = old;
     this.notes = notes;
-    needsDynamicField = !input.hasFixedColumns();
+    needsDynamicField = old == null && !input.hasFixedColumns();
     hasDocuments = input.passageColumn() != null;
     rows = sample(input, this::addToProfiles);
     if (rows == 0) {
@@ -118,6 +128,7 @@ public final class SchemaInference {
     }
     requireColumns(Stream.concat(Stream.ofNullable(choices.key()), choices.embed().stream()));
     embedded = chooseEmbedded(input);
+    splits = choices.splits() || (choices.key() == null && !hasDocuments && wasSplit());
     requireColumns(choices.types().keySet().stream()); // These can name a joined column.
     dropSurplusColumns();
   }
@@ -169,7 +180,47 @@ public final class SchemaInference {
   private boolean isChosen(String column) {
     return column.equals(choices.key())
         || choices.embed().contains(column)
-        || choices.types().containsKey(column);
+        || choices.types().containsKey(column)
+        || oldField(column) != null;
+  }
+
+  private @Nullable FieldSchema oldField(String column) {
+    return old == null ? null : old.field(RowConverter.fieldName(column));
+  }
+
+  /// Returns the old field of a column if the sample fits its type.
+  private @Nullable FieldSchema fittingField(String column) {
+    FieldSchema field = oldField(column);
+    return field != null && profile(column).fits(field) ? field : null;
+  }
+
+  /// Returns the type that the user has chosen or that the column keeps, or else null.
+  private @Nullable DataType declaredType(String column) {
+    FieldSchema field = fittingField(column);
+    DataType chosen = choices.types().get(column);
+    return chosen != null || field == null ? chosen : field.type();
+  }
+
+  /// Returns the text columns that the old functions read.
+  private List<String> oldInputs() {
+    return Stream.ofNullable(old)
+        .flatMap(schema -> schema.functions().stream())
+        .map(function -> function.inputs().getFirst())
+        .distinct()
+        .flatMap(input ->
+            columns.keySet().stream().filter(name -> RowConverter.fieldName(name).equals(input)))
+        .filter(this::mayBeText)
+        .toList();
+  }
+
+  private boolean mayBeText(String column) {
+    return Objects.requireNonNullElse(declaredType(column), DataType.VARCHAR).isString();
+  }
+
+  private boolean wasSplit() {
+    return old != null
+        && !embedded.isEmpty()
+        && DerivedFields.isSplit(old, RowConverter.fieldName(embedded.getFirst()));
   }
 
   /// Leaves the last ordinary columns of a wide table to the dynamic field.
@@ -200,18 +251,28 @@ public final class SchemaInference {
   }
 
   private List<String> chooseEmbedded(Input input) {
-    if (!choices.embed().isEmpty()
-        || !vectorColumns().isEmpty()
-        || choices.types().values().stream().anyMatch(DataType::isVector)) {
+    if (!choices.embed().isEmpty()) {
       return choices.embed();
+    }
+    List<String> inherited = oldInputs();
+    FieldSchema joined = old == null ? null : DerivedFields.joinedOf(old);
+    String wasJoined =
+        joined == null || columns.containsKey(joined.name()) ? "" : joined.description();
+    boolean hasVectors =
+        !vectorColumns().isEmpty()
+            || columns.keySet().stream()
+                .map(this::declaredType)
+                .anyMatch(type -> type != null && type.isVector());
+    if (wasJoined.isEmpty() && (hasVectors || !inherited.isEmpty())) {
+      return inherited;
     }
     String column =
         columns.keySet().stream()
-            .filter(name -> choices.types().getOrDefault(name, DataType.VARCHAR).isString())
+            .filter(this::mayBeText)
             .filter(name -> profile(name).proseLength() > 0)
             .max(Comparator.comparingLong(name -> profile(name).proseLength()))
             .orElse(null);
-    if (column == null) {
+    if (column == null || wasJoined.equals(DerivedFields.ROW_TEXT)) {
       // A collection needs a vector field.
       String name = addJoined(input, "row_text", DerivedFields.ROW_TEXT, DerivedFields::textOf);
       notes.accept(
@@ -223,8 +284,11 @@ public final class SchemaInference {
     boolean isComplete =
         profile(column).isComplete(rows) && !(isSamplePartial && hasNulls(input, column));
     if (!choices.splits()
-        && (!isComplete || columns.values().stream().filter(ColumnProfile::hasWords).count() > 1)) {
-      prose = isComplete && profile(column).isProse() ? column : null;
+        && (!isComplete
+            || !wasJoined.isEmpty()
+            || columns.values().stream().filter(ColumnProfile::hasWords).count() > 1)) {
+      boolean hasProse = isComplete && profile(column).isProse() && !wasEmbedded(joined);
+      prose = inherited.isEmpty() ? (hasProse ? column : null) : inherited.getFirst();
       String name =
           addJoined(
               input,
@@ -240,6 +304,12 @@ public final class SchemaInference {
         "the column '%s' is searchable, because it has the most text; --embed chooses others"
             .formatted(column));
     return List.of(column);
+  }
+
+  private boolean wasEmbedded(@Nullable FieldSchema field) {
+    return old != null
+        && field != null
+        && SchemaMerge.readers(old.functions(), field.name()).contains(FunctionType.TEXT_EMBEDDING);
   }
 
   private boolean hasNulls(Input input, String column) {
@@ -280,9 +350,13 @@ public final class SchemaInference {
           case THAI, LAO, KHMER, MYANMAR -> SEGMENTER.formatted("\"icu\"");
           default -> "{\"type\":\"standard\"}";
         };
-    notes.accept(
-        "the column '%s' has %s script and gets the analyzer %s; --analyzer overrides that"
-            .formatted(column, script.name().toLowerCase(Locale.ROOT), analyzer));
+    FieldSchema field = oldField(column);
+    if (field == null
+        || !(wasEmbedded(field) || Booleans.isTrue(field.typeParams().get(ENABLE_ANALYZER)))) {
+      notes.accept(
+          "the column '%s' has %s script and gets the analyzer %s; --analyzer overrides that"
+              .formatted(column, script.name().toLowerCase(Locale.ROOT), analyzer));
+    }
     return analyzer;
   }
 
@@ -314,15 +388,10 @@ public final class SchemaInference {
     });
     List<FieldSchema> all = new ArrayList<>(fields.values());
     Set<String> taken = fields.keySet();
-    boolean derivesKeys = hasDocuments || choices.splits() || choices.syncs();
     if (key == null) {
-      FieldSchema id = FieldSchema.of(0, unusedName(DEFAULT_KEY, taken), DataType.INT64);
-      all.addFirst(
-          derivesKeys && choices.key() == null
-              ? id.withFlags(FieldSchema.Flags.PRIMARY_KEY).withDescription(DerivedFields.KEY)
-              : id.withFlags(FieldSchema.Flags.AUTO_ID_PRIMARY_KEY));
+      all.addFirst(generatedKey(taken));
     }
-    if (choices.splits()) {
+    if (splits) {
       all.add(
           DerivedFields.passageField(
               unusedName("passage", taken), RowConverter.fieldName(embedded.getFirst())));
@@ -357,8 +426,39 @@ public final class SchemaInference {
         name, "", needsDynamicField, /* version= */ 0, all, List.of(), functions);
   }
 
+  private FieldSchema generatedKey(Set<String> taken) {
+    FieldSchema former = oldGeneratedKey();
+    String name = former == null ? unusedName(DEFAULT_KEY, taken) : former.name();
+    boolean isDerived =
+        hasDocuments || splits || choices.syncs() || (former != null && !former.isAutoId());
+    return isDerived && choices.key() == null
+        ? FieldSchema.of(0, name, DataType.INT64)
+            .withFlags(FieldSchema.Flags.PRIMARY_KEY)
+            .withDescription(DerivedFields.KEY)
+        : FieldSchema.of(0, name, former == null ? DataType.INT64 : former.type())
+            .withTypeParams(former == null ? Map.of() : former.typeParams())
+            .withFlags(FieldSchema.Flags.AUTO_ID_PRIMARY_KEY);
+  }
+
+  /// Returns the old key if it was generated or derived, and no column has its name.
+  private @Nullable FieldSchema oldGeneratedKey() {
+    FieldSchema key = old == null ? null : old.primaryKey();
+    return key != null && isGenerated(key) && oldKeyColumn() == null ? key : null;
+  }
+
+  private static boolean isGenerated(FieldSchema key) {
+    return key.isAutoId() || DerivedFields.isKey(key.description());
+  }
+
+  private @Nullable String oldKeyColumn() {
+    return columns.keySet().stream()
+        .filter(name -> old != null && old.primaryKey().equals(oldField(name)))
+        .findFirst()
+        .orElse(null);
+  }
+
   private boolean isSplit(String column) {
-    return choices.splits() && column.equals(embedded.getFirst());
+    return splits && column.equals(embedded.getFirst());
   }
 
   private static FunctionSchema function(
@@ -375,9 +475,16 @@ public final class SchemaInference {
     if (choices.key() != null) {
       return choices.key().isEmpty() ? null : choices.key();
     }
+    // The passages of a row share its id.
+    if (splits || oldGeneratedKey() != null) {
+      return null;
+    }
+    String kept = oldKeyColumn();
+    if (kept != null && old != null && !isGenerated(old.primaryKey())) {
+      return kept;
+    }
     for (Map.Entry<String, ColumnProfile> column : columns.entrySet()) {
-      // The passages of a row share its id.
-      if (!choices.splits() && column.getKey().equalsIgnoreCase(DEFAULT_KEY)) {
+      if (column.getKey().equalsIgnoreCase(DEFAULT_KEY)) {
         if (column.getValue().isUnique(rows)) {
           return column.getKey();
         }
@@ -410,16 +517,45 @@ public final class SchemaInference {
     return found;
   }
 
+  /// Returns the old field of a column if its type suits the sample, the choices and its role.
+  private @Nullable FieldSchema keptField(String column, boolean isKey) {
+    FieldSchema field = fittingField(column);
+    return field != null
+            && field.type() == declaredType(column)
+            && (!isKey || isKeyType(field.type()))
+            && (!embedded.contains(column) || field.type().isString())
+        ? field
+        : null;
+  }
+
+  private void explainType(String column, ColumnProfile profile, boolean isVector) {
+    if (profile.strayString() != null) {
+      notes.accept(
+          "the column %s is kept as text, because the value at %s is not a number or starts with 0 or +; --type or --null overrides that"
+              .formatted(column, profile.strayString()));
+    }
+    if (!isVector && profile.roundedNumber() != null) {
+      notes.accept(
+          "the column %s is not Double, which would round the number at %s; --type overrides that"
+              .formatted(column, profile.roundedNumber()));
+    }
+  }
+
+  private static boolean isKeyType(DataType type) {
+    return type == DataType.INT64 || type == DataType.VARCHAR;
+  }
+
   private FieldSchema field(String column, ColumnProfile profile, boolean isKey, boolean isVector) {
     boolean isEmbedded = embedded.contains(column);
     boolean isPage = hasDocuments && column.equals(PassageReader.PAGE);
     DataType inferred = isVector ? DataType.FLOAT_VECTOR : isPage ? DataType.INT64 : profile.type();
     DataType text = isSplit(column) ? DataType.VARCHAR : profile.stringType();
-    DataType type = choices.types().getOrDefault(column, isEmbedded ? text : inferred);
-    if (isKey
-        && type != DataType.INT64
-        && type != DataType.VARCHAR
-        && choices.types().containsKey(column)) {
+    FieldSchema kept = keptField(column, isKey);
+    DataType type =
+        choices
+            .types()
+            .getOrDefault(column, kept != null ? kept.type() : isEmbedded ? text : inferred);
+    if (isKey && !isKeyType(type) && choices.types().containsKey(column)) {
       throw new CommandException(
           "the primary key " + column + " must be Int64 or VarChar, not " + type.wireName());
     }
@@ -427,18 +563,8 @@ public final class SchemaInference {
     if (!name.equals(column)) {
       notes.accept("the column '" + column + "' becomes the field " + name);
     }
-    if (!isEmbedded && !choices.types().containsKey(column) && profile.strayString() != null) {
-      notes.accept(
-          "the column %s is kept as text, because the value at %s is not a number or starts with 0 or +; --type or --null overrides that"
-              .formatted(column, profile.strayString()));
-    }
-    if (!isEmbedded
-        && !isVector
-        && !choices.types().containsKey(column)
-        && profile.roundedNumber() != null) {
-      notes.accept(
-          "the column %s is not Double, which would round the number at %s; --type overrides that"
-              .formatted(column, profile.roundedNumber()));
+    if (!isEmbedded && kept == null && !choices.types().containsKey(column)) {
+      explainType(column, profile, isVector);
     }
     if (profile.hasNullMarkers()) {
       notes.accept(
@@ -448,7 +574,8 @@ public final class SchemaInference {
                   ? " stay strings; --null overrides that"
                   : " are null; --type overrides that"));
     }
-    DataType element = type == DataType.ARRAY ? profile.elementType() : null;
+    DataType element =
+        kept != null ? kept.elementType() : type == DataType.ARRAY ? profile.elementType() : null;
     Map<String, String> params = new TreeMap<>();
     if (type == DataType.VARCHAR || element == DataType.VARCHAR) {
       params.put(TypeParamKeys.MAX_LENGTH, Integer.toString(MAX_LENGTH));
@@ -457,10 +584,13 @@ public final class SchemaInference {
       params.put(TypeParamKeys.MAX_CAPACITY, Integer.toString(MAX_CAPACITY));
     }
     if (type.isVector() && type != DataType.SPARSE_FLOAT_VECTOR) {
-      params.put(TypeParamKeys.DIM, Integer.toString(profile.dimension()));
+      // Only a list of one number per dimension shows how many there are.
+      boolean isShown = profile.hasNumberLists() && type != DataType.BINARY_VECTOR;
+      int dimension = kept == null || isShown ? profile.dimension() : kept.dim();
+      params.put(TypeParamKeys.DIM, Integer.toString(dimension));
     }
     if (isEmbedded) {
-      params.put("enable_analyzer", "true");
+      params.put(ENABLE_ANALYZER, "true");
       params.put("analyzer_params", analyzerOf(column));
     }
     if (isEmbedded && hasDocuments) {

@@ -99,6 +99,7 @@ class ImportedValuesTest {
                     types,
                     /* splits= */ false,
                     /* syncs= */ false),
+                /* old= */ null,
                 notes::add)
             .schema("c", /* model= */ null);
     List<Row> rows = new ArrayList<>();
