@@ -39,7 +39,8 @@ record BackupCommand(boolean isBackup) implements Command {
     LOCATION is a directory on this machine, or s3://BUCKET/PREFIX. S3 uses AWS_ENDPOINT_URL,
     AWS_REGION, AWS_CA_BUNDLE and the AWS default credentials, such as AWS_ACCESS_KEY_ID.
 
-      --keep N               Afterwards deletes all but the latest N backups in LOCATION.
+      --keep N               Afterwards deletes all but the latest N backups in LOCATION, except for the
+                             last one that has rows of a collection that is now empty.
       --name NAME            The backup to restore (default: the latest).
       --list                 Only lists the backups.
       --verify               Only verifies the backup.
