@@ -145,7 +145,7 @@ def test_an_option_changes_only_its_part(server, tmp_path):
         notes = server.run("import", tmp_path, "--collection", "notes", "--replace", *options).stderr
         return [line.strip() for line in notes.splitlines() if line.startswith("  ")]
 
-    (tmp_path / "a.md").write_text("# Kites\n\nThey hover.\n")
+    (tmp_path / "a.txt").write_text("Kites hover.\n")
     changes("--model", "none", "--analyzer", "standard")
     assert changes("--model", "a/tiny") == [f"{part} text_dense: added" for part in ("field", "function", "index text_dense on")]
     assert changes() == changes("--model", "a/tiny") == []

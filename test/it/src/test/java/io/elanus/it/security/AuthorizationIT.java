@@ -400,11 +400,11 @@ class AuthorizationIT {
 
     assertDenied(user, "collections/rename", move);
     ok(ROOT, "privilege_groups/create", "'privilegeGroupName':'wide'");
+    grant(db, "wide prices"); // An empty group has no level yet, so it fits any scope.
     ok(
         ROOT,
         "privilege_groups/add_privileges_to_group",
         "'privilegeGroupName':'wide','privileges':['DropCollection']");
-    grant(db, "wide prices");
     assertThat(post(ROOT, "", "collections/rename", move).body())
         .contains("privileges on its database");
   }
