@@ -25,6 +25,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -48,6 +49,8 @@ class AuthorizationIT {
           Map.of(
               "common.security.authorizationEnabled",
               "true",
+              "proxy.maxRoleNum",
+              "30",
               "streaming.walBroadcaster.tombstone.maxCount",
               "" + KEYS_PER_USER));
   private static final ManagedChannel CHANNEL =
@@ -392,6 +395,37 @@ class AuthorizationIT {
   }
 
   @Test
+  void renameCannotShareTheCallersOwnPrivileges() {
+    String db = "sharing";
+    String user = scene(db, "RenameCollection * *", "Query prices");
+    String grant = in(db, "news") + ",'roleName':'public','privilege':'Query'";
+    ok(ROOT, "roles/grant_privilege_v2", grant);
+
+    assertDenied(user, "collections/rename", in(db, "prices") + ",'newCollectionName':'news'");
+    ok(ROOT, "roles/revoke_privilege_v2", grant);
+  }
+
+  @Test
+  void renameIsAuthorizedWhileTheNameComesAndGoes() {
+    String db = "toggling";
+    String user = scene(db, "RenameCollection * *", "CollectionAdmin mine");
+    String to = ",'newCollectionName':'%s'";
+    CompletableFuture<Void> toggling =
+        CompletableFuture.runAsync(() -> {
+          for (int i = 0; i < 100; i++) {
+            ok(user, "collections/rename", in(db, "prices") + to.formatted("aside"));
+            ok(user, "collections/rename", in(db, "aside") + to.formatted("prices"));
+          }
+        });
+
+    while (!toggling.isDone()) {
+      String rename = in(db, "prices") + to.formatted("mine");
+      assertThat(post(user, "", "collections/rename", rename).body()).doesNotContain("\"code\":0");
+    }
+    toggling.join();
+  }
+
+  @Test
   void moveToAnotherDatabaseGrantsNothingThere() {
     String db = "moving";
     ok(ROOT, "databases/create", "'dbName':'home'");
@@ -412,7 +446,8 @@ class AuthorizationIT {
   @Test
   void restoreOpensNoRowsThatTheCallerCannotRead() {
     String db = "restoring";
-    String user = scene(db, "RestoreSnapshot prices", "CreateCollection *", "Query mine");
+    String user =
+        scene(db, "RestoreSnapshot prices", "CreateCollection *", "Query mine", "Delete probe");
     ok(ROOT, "jobs/snapshot/create", in(db, "prices") + ",'snapshotName':'before'");
     Function<String, String> restore =
         target ->
@@ -427,6 +462,7 @@ class AuthorizationIT {
                     "targetcollectionname", target));
 
     assertThat(restore.apply("mine")).contains("PERMISSION_DENIED");
+    assertThat(restore.apply("probe")).contains("PERMISSION_DENIED");
     assertThat(restore.apply("copy")).contains("job_id");
     grant(db, "Query prices");
     assertThat(restore.apply("mine")).contains("job_id");

@@ -268,46 +268,65 @@ public final class Authorizer {
         });
   }
 
-  /// A collection, and the operations that its rows would be opened to under another name.
-  record Exposure(CollectionMeta collection, Set<Operation> operations) {}
+  /// Looks up the collection to which a name is bound, if any. A second check of a request must not
+  /// resolve the name again, because the caller can give it to another collection for a moment.
+  private CompletableFuture<Optional<CollectionMeta>> bound(
+      CallContext context, String database, String name) {
+    Long id = context.caller().boundId(database, name);
+    return id == null || id == Caller.ABSENT
+        ? CompletableFuture.completedFuture(Optional.empty())
+        : optional(
+            collections.byId(context, new CollectionId(id)).thenApply(CachedCollection::meta));
+  }
 
-  /// Finds the operations that the grants on the name `target` would allow someone who may not run
-  /// them on the collection `source`. Excluded are those that the caller may run there, and all if
-  /// the caller may change grants. Returns empty if `source` does not exist.
-  CompletableFuture<Optional<Exposure>> exposure(
+  /// Requires the privilege of another operation than the request's, on the collection to which
+  /// `name` is bound, or else on the name.
+  CompletableFuture<Void> requireAlso(
+      CallContext context, Operation operation, String database, String name) {
+    return lookUp(context, () -> bound(context, database, name))
+        .thenAccept(lookup -> {
+          Optional<CollectionMeta> meta = lookup.found();
+          String owner = meta.map(found -> found.owner().databaseName()).orElse(database);
+          if (!lookup
+              .privileges()
+              .allows(operation, owner, meta.map(CollectionMeta::name).orElse(name))) {
+            throw PermissionDenied.error(context.caller().user(), operation.privilege(), database);
+          }
+        });
+  }
+
+  /// Returns the collection to which `source` is bound if the grants on the name `target` allow a
+  /// role something that it may not do there. Returns empty for a caller who may change grants.
+  CompletableFuture<Optional<CollectionMeta>> exposed(
       CallContext context, String database, String source, Caller.Name target) {
     return lookUp(
             context,
             () ->
-                optional(collections.byName(context, database, source))
+                bound(context, database, source)
                     .thenCombineAsync(
                         rbacCache.get(context),
-                        (found, rbac) ->
-                            found.map(cached -> exposure(rbac, context, cached.meta(), target)),
+                        (found, rbac) -> found.filter(meta -> rbac.widensAccess(meta, target)),
                         LoopThread::offload))
-        .thenApply(Lookup::found);
+        .thenApply(lookup ->
+            lookup.privileges().allows(Operation.OPERATE_PRIVILEGE, ANY, ANY)
+                ? Optional.empty()
+                : lookup.found());
   }
 
-  private static Exposure exposure(
-      RbacSnapshot rbac, CallContext context, CollectionMeta source, Caller.Name target) {
-    EffectivePrivileges own = rbac.privilegesOf(context.caller().user());
-    String database = source.owner().databaseName();
-    Set<Operation> gained = rbac.gainedBetween(new Caller.Name(database, source.name()), target);
-    gained.removeIf(operation ->
-        own.allows(operation, database, source.name())
-            || own.allows(Operation.OPERATE_PRIVILEGE, ANY, ANY));
-    return new Exposure(source, gained);
-  }
-
-  /// Returns whether a collection has an alias or a snapshot.
-  CompletableFuture<Boolean> hasAliasOrSnapshot(CallContext context, CollectionMeta meta) {
+  /// Returns whether a collection has an alias, a snapshot or an unfinished import.
+  CompletableFuture<Boolean> hasDependents(CallContext context, CollectionMeta meta) {
     var aliases = new CatalogService.ListAliases(meta.owner().databaseName(), meta.name());
     var snapshots = new CatalogService.FindSnapshots(meta.id(), /* name= */ "");
+    var imports = new CatalogService.FindImports(/* jobId= */ 0, meta.id());
     return catalog
         .aliases(context, aliases)
         .thenCombine(
             catalog.snapshots(context, snapshots),
-            (a, s) -> !a.aliases().isEmpty() || !s.snapshots().isEmpty());
+            (a, s) -> !a.aliases().isEmpty() || !s.snapshots().isEmpty())
+        .thenCombine(
+            catalog.imports(context, imports),
+            (has, jobs) ->
+                has || jobs.imports().stream().anyMatch(job -> !job.phase().isFinished()));
   }
 
   /// Returns whether the caller may query the collection `id`. For a dropped one, that requires the

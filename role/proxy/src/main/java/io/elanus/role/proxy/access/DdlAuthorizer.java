@@ -4,7 +4,6 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Futures;
 import io.elanus.role.proxy.api.DdlDescriptor;
-import io.elanus.role.proxy.api.PermissionDenied;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.access.Privileges;
@@ -15,8 +14,6 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
-import java.util.Collections;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 
@@ -31,8 +28,6 @@ public record DdlAuthorizer(
     BiFunction<CallContext, Long, CompletableFuture<ImportStatus>> importJobs) {
   private static final int MAX_ATTEMPTS = 8;
   private static final String CREATE_COLLECTION = "CreateCollection";
-
-  private static final Set<Operation> READS = Set.of(Operation.QUERY, Operation.SEARCH);
 
   /// Runs `request` if the caller may, or if authorization is disabled.
   public CompletableFuture<DdlResponse> run(CallContext context, DdlRequest request) {
@@ -134,13 +129,18 @@ public record DdlAuthorizer(
   /// Requires the privileges to create `target`, copy the rows of `source` to it and drop `source`.
   private CompletableFuture<Void> requireCopy(
       CallContext context, String database, String source, String targetDatabase, String target) {
-    return requireAlso(context, Operation.QUERY, database, source)
-        .thenCompose(_ -> requireAlso(context, Operation.DROP_COLLECTION, database, source))
-        .thenCompose(_ -> requireAlso(context, Operation.CREATE_COLLECTION, targetDatabase, target))
-        .thenCompose(_ -> requireAlso(context, Operation.INSERT, targetDatabase, target));
+    return authorizer
+        .requireAlso(context, Operation.QUERY, database, source)
+        .thenCompose(
+            _ -> authorizer.requireAlso(context, Operation.DROP_COLLECTION, database, source))
+        .thenCompose(_ ->
+            authorizer.requireAlso(context, Operation.CREATE_COLLECTION, targetDatabase, target))
+        .thenCompose(
+            _ -> authorizer.requireAlso(context, Operation.INSERT, targetDatabase, target));
   }
 
-  /// A caller who may not read the source must not restore it under a name whose grants allow that.
+  /// A caller who may not read the source must not restore it under a name with wider grants. Even
+  /// a delete reveals values, through its count.
   private CompletableFuture<Void> authorizeRestore(
       CallContext context, DdlRequest.RestoreSnapshot request) {
     String database = request.database();
@@ -148,24 +148,11 @@ public record DdlAuthorizer(
     return authorizer
         .requireCollection(context, database, request.collection())
         .thenCompose(_ -> requireCreateIn(context, request.targetDatabase()))
-        .thenCompose(_ -> authorizer.exposure(context, database, request.collection(), target))
-        .thenCompose(exposure ->
-            exposure
-                .filter(found -> !Collections.disjoint(found.operations(), READS))
-                .map(found ->
-                    requireAlso(context, Operation.QUERY, database, found.collection().name()))
-                .orElseGet(Futures::done));
-  }
-
-  private CompletableFuture<Void> requireAlso(
-      CallContext context, Operation operation, String database, String collection) {
-    return authorizer
-        .privileges(context)
-        .thenAccept(privileges -> {
-          if (!privileges.allows(operation, database, collection)) {
-            throw PermissionDenied.error(context.caller().user(), operation.privilege(), database);
-          }
-        });
+        .thenCompose(_ -> authorizer.exposed(context, database, request.collection(), target))
+        .thenCompose(exposed ->
+            exposed.isPresent()
+                ? authorizer.requireAlso(context, Operation.QUERY, database, request.collection())
+                : Futures.done());
   }
 
   /// Moving a collection to another database requires the privilege in all databases.
@@ -183,27 +170,27 @@ public record DdlAuthorizer(
                     || privileges.permits(
                         Privileges.RENAME_COLLECTION, GrantMeta.ANY, GrantMeta.ANY))
         .thenCompose(_ -> authorizer.requireCollection(context, database, request.name()))
-        .thenCompose(_ -> authorizer.exposure(context, database, request.name(), target))
-        .thenCompose(exposure ->
-            exposure
-                .filter(found -> !found.operations().isEmpty())
-                .map(found -> authorizeExposure(context, found, newDatabase, request.newName()))
+        .thenCompose(_ -> authorizer.exposed(context, database, request.name(), target))
+        .thenCompose(exposed ->
+            exposed
+                .map(meta -> authorizeExposure(context, request, meta, newDatabase))
                 .orElseGet(Futures::done));
   }
 
   /// A rename that brings a collection under wider grants is treated like a replacement: the caller
-  /// must be able to do the same with a copy, which would have no aliases or snapshots.
+  /// must be able to do the same with a copy, which would have no aliases, snapshots or imports.
   private CompletableFuture<Void> authorizeExposure(
-      CallContext context, Authorizer.Exposure exposure, String newDatabase, String newName) {
-    CollectionMeta meta = exposure.collection();
-    String database = meta.owner().databaseName();
-    return requireCopy(context, database, meta.name(), newDatabase, newName)
-        .thenCompose(_ -> authorizer.hasAliasOrSnapshot(context, meta))
+      CallContext context,
+      DdlRequest.RenameCollection request,
+      CollectionMeta meta,
+      String newDatabase) {
+    return requireCopy(context, request.database(), request.name(), newDatabase, request.newName())
+        .thenCompose(_ -> authorizer.hasDependents(context, meta))
         .thenAccept(has -> {
           if (has) {
             throw DbException.invalid(
-                "%s has aliases or snapshots, which the grants on %s would open to other users; drop them first"
-                    .formatted(meta.name(), newName));
+                "%s has aliases, snapshots or unfinished imports, which the grants on %s would open to other users; drop or finish them first"
+                    .formatted(request.name(), request.newName()));
           }
         });
   }

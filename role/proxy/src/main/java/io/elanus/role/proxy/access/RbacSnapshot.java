@@ -7,16 +7,15 @@ import io.elanus.role.proxy.api.ManagementAccess;
 import io.elanus.role.proxy.api.Peer;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.access.Operation;
+import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.CallContext;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -77,21 +76,19 @@ final class RbacSnapshot {
         : privilegesByUser.get(name, _ -> EffectivePrivileges.of(user, rbac));
   }
 
-  /// Returns the operations that some role may run on the collection `to`, but not on `from`.
-  Set<Operation> gainedBetween(Caller.Name from, Caller.Name to) {
-    String source = Objects.requireNonNull(from.collection());
-    String target = Objects.requireNonNull(to.collection());
-    Set<Operation> gained = EnumSet.noneOf(Operation.class);
+  /// Returns whether some role may run an operation on the name `target`, but not on `source`.
+  boolean widensAccess(CollectionMeta source, Caller.Name target) {
+    String name = Objects.requireNonNull(target.collection());
     for (String role : rbac.roles().keySet()) {
       EffectivePrivileges privileges = EffectivePrivileges.of(List.of(role), rbac);
       for (Operation operation : Operation.values()) {
-        if (privileges.allows(operation, to.database(), target)
-            && !privileges.allows(operation, from.database(), source)) {
-          gained.add(operation);
+        if (privileges.allows(operation, target.database(), name)
+            && !privileges.allows(operation, source.owner().databaseName(), source.name())) {
+          return true;
         }
       }
     }
-    return gained;
+    return false;
   }
 
   ManagementAccess managementAccess(String name, AccessConfig config) {
