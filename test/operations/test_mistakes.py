@@ -252,7 +252,8 @@ def test_neither_an_overtaken_backup_nor_an_old_directory_damages_a_location(tmp
 def test_keep_retains_the_last_backup_with_rows_of_each_collection(tmp_path):
     def nightly():
         result = server.run("backup", "--to", location, "--keep", 1)
-        return {name: rows.split(", ") for name, rows in re.findall(r"keeping (\S+), because it is the last backup with rows of ([^;]+)", result.stderr)}
+        kept = re.findall(r"keeping (\S+), because it is the last backup with rows of ([^;]+)", result.stderr)
+        return {name: rows.split(", ") for name, rows in kept}
 
     def latest():
         return server.run("restore", "--from", location, "--list").stdout.split()[-1]
@@ -283,6 +284,22 @@ def test_keep_retains_the_last_backup_with_rows_of_each_collection(tmp_path):
 
         server.rest("entities/insert", collectionName="renamed", data=[{"id": 1, "vector": [1, 1]}])
         assert nightly() == {} and len(list((location / "backup-manifests").iterdir())) == 1
+
+        # Neither the name nor the id remains, and the rows of another collection do not hide that.
+        server.rest("collections/create", collectionName="late", dimension=2)
+        server.rest("entities/insert", collectionName="late", data=[{"id": 1, "vector": [1, 1]}])
+        server.rest("collections/create", collectionName="other", dimension=2)
+        server.rest("entities/insert", collectionName="other", data=[{"id": 1, "vector": [1, 1]}])
+        nightly()
+        expected = {latest(): ["default.renamed", "default.late"]}
+        server.rest("collections/drop", collectionName="renamed")
+        server.rest("collections/create", collectionName="renamed", dimension=2)
+        server.rest("collections/fields/add", collectionName="late",
+                    schema={"fieldName": "until", "dataType": "Timestamptz", "nullable": True, "defaultValue": "2001-01-01T00:00:00Z"})
+        server.rest("collections/alter_properties", collectionName="late", properties={"ttl_field": "until"})
+        assert nightly() == expected
+        server.rest("collections/rename", collectionName="renamed", newCollectionName="again")
+        assert nightly() == nightly() == expected
 
 
 def test_the_log_warns_while_the_public_password_works(server, empty):

@@ -199,13 +199,13 @@ public final class BackupRepository {
     boolean keepsFiles = fenceEarlier(manifest.ts());
     List<String> line = history().endingWith(own);
     BackupRetention retention = new BackupRetention(store, manifest);
+    line.stream().skip(1).forEach(name -> retention.examine(name, read(name)));
     List<String> obsolete = new ArrayList<>();
-    for (int i = 1; i < line.size(); i++) {
-      String name = line.get(i);
-      List<String> reasons = retention.reasonsToKeep(name, read(name));
-      if (i >= count && reasons.isEmpty()) {
+    for (String name : line.stream().skip(count).toList()) {
+      Set<String> reasons = retention.reasonsToKeep(name);
+      if (reasons.isEmpty()) {
         obsolete.add(name);
-      } else if (i >= count) {
+      } else {
         terminal.note(
             "elanus: keeping %s, because it %s; if it is not needed, delete %s in the location, and the next --keep removes its files"
                 .formatted(name, String.join(" and ", reasons), BackupLayout.MANIFESTS + name));

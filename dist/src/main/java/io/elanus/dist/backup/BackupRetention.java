@@ -13,11 +13,15 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.BackupManifest;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Finds the earlier backups that `--keep` must not delete, because they are the last to have
 /// something that the latest backup lacks, possibly by mistake:
@@ -35,9 +39,13 @@ final class BackupRetention {
 
   /// The empty collections for which no backup with rows has been found yet. They are traced both
   /// by id, which survives a rename, and by name, which survives a drop and a new creation.
-  private final Set<CollectionId> emptyIds = new HashSet<>();
+  ///
+  /// A value lists the backups that connect the key with the latest one. They are kept along with
+  /// the rows, because the next run could not trace the collection without them.
+  private final Map<CollectionId, List<String>> emptyIds = new HashMap<>();
 
-  private final Set<String> emptyNames = new HashSet<>();
+  private final Map<String, List<String>> emptyNames = new HashMap<>();
+  private final Map<String, Set<String>> reasons = new HashMap<>();
   private final Set<String> omitted;
   private boolean lacksAllRows = true;
 
@@ -51,21 +59,24 @@ final class BackupRetention {
       if (contents.hasRows(collection)) {
         lacksAllRows = false;
       } else {
-        emptyIds.add(collection.id());
-        emptyNames.add(collection.qualifiedName());
+        trace(collection, List.of());
       }
     }
   }
 
-  /// Returns why a backup must be kept, as phrases that start with a verb. Call this for each
-  /// backup that the latest one continues, newest first.
-  List<String> reasonsToKeep(String name, BackupManifest manifest) {
+  /// Returns why a backup must be kept, as phrases that start with a verb. Call this after all
+  /// backups have been [examined][#examine].
+  Set<String> reasonsToKeep(String name) {
+    return reasons.getOrDefault(name, Set.of());
+  }
+
+  /// Call this for each backup that the latest one continues, newest first.
+  void examine(String name, BackupManifest manifest) {
     Contents contents = new Contents(store, manifest);
-    List<String> reasons = new ArrayList<>();
     try {
-      List<String> emptied = takeLastRows(contents);
+      List<String> emptied = takeLastRows(name, contents);
       if (!emptied.isEmpty()) {
-        reasons.add("is the last backup with rows of " + String.join(", ", emptied));
+        keep(name, "is the last backup with rows of " + String.join(", ", emptied));
       }
     } catch (DbException e) {
       throw e.inContext(
@@ -76,27 +87,53 @@ final class BackupRetention {
     }
     Set<String> names = contents.names();
     if (omitted.removeAll(names)) {
-      reasons.add("has collections that the later backups omit");
+      keep(name, "has collections that the later backups omit");
     }
     BackupManifest.Origin origin = latest.origin();
     if (origin != null
         && manifest.ts().equals(origin.predecessorTs())
         && !latestNames.containsAll(names)) {
-      reasons.add("has collections that this restored server lacks");
+      keep(name, "has collections that this restored server lacks");
     }
-    return reasons;
+  }
+
+  private void keep(String backup, String reason) {
+    reasons.computeIfAbsent(backup, _ -> new LinkedHashSet<>()).add(reason);
+  }
+
+  private void trace(CollectionMeta collection, List<String> links) {
+    emptyIds.putIfAbsent(collection.id(), links);
+    emptyNames.putIfAbsent(collection.qualifiedName(), links);
+  }
+
+  /// Returns the fewest backups that connect a collection with an empty or omitted one of the
+  /// latest backup, or null if there is no connection.
+  private @Nullable List<String> linksOf(CollectionMeta collection) {
+    String name = collection.qualifiedName();
+    if (omitted.contains(name)) {
+      return List.of();
+    }
+    List<String> byId = emptyIds.get(collection.id());
+    List<String> byName = emptyNames.get(name);
+    return byId == null || (byName != null && byName.size() < byId.size()) ? byName : byId;
   }
 
   /// Returns the collections whose rows have been missing so far but are in this backup.
-  private List<String> takeLastRows(Contents backup) {
+  private List<String> takeLastRows(String backup, Contents contents) {
     List<String> found = new ArrayList<>();
-    for (CollectionMeta collection : backup.collections) {
+    for (CollectionMeta collection : contents.collections) {
       String name = collection.qualifiedName();
-      if ((lacksAllRows || emptyIds.contains(collection.id()) || emptyNames.contains(name))
-          && backup.hasRows(collection)) {
+      List<String> links = linksOf(collection);
+      if ((lacksAllRows || links != null) && contents.hasRows(collection)) {
         emptyIds.remove(collection.id());
         emptyNames.remove(name);
         found.add(name);
+        if (links != null) {
+          links.forEach(
+              link -> keep(link, "connects an empty collection with the earlier " + name));
+        }
+      } else if (links != null) {
+        trace(collection, Stream.concat(links.stream(), Stream.of(backup)).toList());
       }
     }
     lacksAllRows &= found.isEmpty();

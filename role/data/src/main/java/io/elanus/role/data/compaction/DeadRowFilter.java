@@ -95,9 +95,15 @@ public record DeadRowFilter(
     if (ttlMs > 0 && new HybridTs(segment.rowTsAt(row)).physicalMs() + ttlMs <= now) {
       return true;
     }
-    Column expiryTimes = expiryField == null ? null : segment.column(expiryField.id());
-    return expiryTimes != null
-        && !expiryTimes.isNull(row)
-        && expiryTimes.longAt(row) <= TimeUnit.MILLISECONDS.toMicros(now);
+    if (expiryField == null) {
+      return false;
+    }
+    long nowMicros = TimeUnit.MILLISECONDS.toMicros(now);
+    Column expiryTimes = segment.column(expiryField.id());
+    // A segment that is older than the field has no column, and its rows read as the default.
+    return expiryTimes == null
+        ? expiryField.defaultValue() instanceof FieldSchema.DefaultValue.Integral(long micros)
+            && micros <= nowMicros
+        : !expiryTimes.isNull(row) && expiryTimes.longAt(row) <= nowMicros;
   }
 }
