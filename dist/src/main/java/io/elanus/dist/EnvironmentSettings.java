@@ -69,7 +69,7 @@ record EnvironmentSettings(Map<String, String> values, Set<String> unknown) {
                       .orElse(null)
                   : unprefixed.get(normalize(name));
           if (key == null) {
-            if (isPrefixed && !value.isEmpty()) {
+            if (isPrefixed && (!value.isEmpty() || SettingGuards.resemblesSecurity(name))) {
               unknown.add(name);
             }
           } else if (!value.isEmpty() || keepsEmpty.test(key)) {

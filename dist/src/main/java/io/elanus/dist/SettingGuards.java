@@ -4,6 +4,7 @@ import io.elanus.base.config.Booleans;
 import io.elanus.base.config.Settings;
 import io.elanus.server.config.StartupException;
 import java.time.LocalDate;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -39,23 +40,31 @@ final class SettingGuards {
   static void rejectMisspelledSecurity(Settings settings, Set<String> ignored)
       throws StartupException {
     for (String name : ignored) {
-      rejectIfMeant(
-          settings,
-          name,
-          "authori[sz]|authentic|securityauth",
-          "common.security.authorizationEnabled");
-      rejectIfMeant(settings, name, "rootpas", "common.security.defaultRootPassword");
+      for (String key : resembledKeys(name)) {
+        if (settings.get(key) == null) {
+          throw new StartupException(
+              "unknown setting %s; remove it, or set %s (%s)"
+                  .formatted(name, key, EnvironmentSettings.variableOf(key)),
+              null);
+        }
+      }
     }
   }
 
-  private static void rejectIfMeant(Settings settings, String name, String resemblance, String key)
-      throws StartupException {
-    if (settings.get(key) == null
-        && name.replaceAll("[._]", "").matches("(?i).*(" + resemblance + ").*")) {
-      throw new StartupException(
-          "unknown setting %s; remove it, or set %s (%s)"
-              .formatted(name, key, EnvironmentSettings.variableOf(key)),
-          null);
+  /// Returns whether an unknown name must reach [#rejectMisspelledSecurity] even without a value.
+  static boolean resemblesSecurity(String name) {
+    return !resembledKeys(name).isEmpty();
+  }
+
+  private static List<String> resembledKeys(String name) {
+    String letters = name.replaceAll("[._]", "");
+    List<String> keys = new ArrayList<>();
+    if (letters.matches("(?i).*(authori[sz]|authentic|securityauth).*")) {
+      keys.add("common.security.authorizationEnabled");
     }
+    if (letters.matches("(?i).*rootpas.*")) {
+      keys.add("common.security.defaultRootPassword");
+    }
+    return keys;
   }
 }

@@ -75,7 +75,10 @@ record UserSettings(Settings settings, Set<String> ignored) {
     List<Setting> declared = declared(kind);
     Set<String> known = ConfigBinder.knownKeys(declared);
     Predicate<String> keepsEmpty =
-        key -> declared.stream().anyMatch(setting -> setting.emptyOf(key) != Key.Empty.UNSET);
+        key ->
+            declared.stream().anyMatch(setting -> setting.emptyOf(key) != Key.Empty.UNSET)
+                || (SettingGuards.resemblesSecurity(key)
+                    && known.stream().noneMatch(each -> each.startsWith(key)));
     Settings fromFile =
         options.config() == null ? Settings.EMPTY : ConfigFile.read(options.config(), keepsEmpty);
     Set<String> unknown = Settings.of(options.overrides()).unknownKeys(known);

@@ -132,6 +132,20 @@ class EmptySettingsTest {
         .hasMessageContaining("must not be empty");
   }
 
+  @Test
+  void emptyMisspelledPasswordStopsTheStart() {
+    assertThatThrownBy(() -> load("", Map.of("ELANUS_ROOT_PASSWORD", ""), List.of()))
+        .hasMessageContaining("unknown setting ELANUS_ROOT_PASSWORD");
+    assertThatThrownBy(() -> load("common.security.rootPassword: #Secret1", Map.of(), List.of()))
+        .hasMessageContaining("unknown setting common.security.rootPassword");
+  }
+
+  @Test
+  void listOfEmptyHostsStopsTheStart() {
+    assertThatThrownBy(() -> load("elanus.http.allowedHosts: ['', '']", Map.of(), List.of()))
+        .hasMessageContaining("must not be empty");
+  }
+
   /// The keys of the file are the empty ones of Milvus's template.
   @Test
   void otherEmptyValuesCountAsUnset() throws Exception {

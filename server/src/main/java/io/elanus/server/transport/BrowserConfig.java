@@ -1,6 +1,7 @@
 package io.elanus.server.transport;
 
 import io.elanus.base.config.Key;
+import io.elanus.base.config.Settings;
 import io.elanus.wire.http.OriginList;
 
 /// The origins and host names that the HTTP ports accept.
@@ -23,6 +24,9 @@ public record BrowserConfig(
   public BrowserConfig {
     // Validates the list at startup.
     OriginList.parse("elanus.http.allowedOrigins", allowedOrigins);
+    if (allowedHosts.matches("[,\\s]+")) {
+      throw Settings.empty("elanus.http.allowedHosts");
+    }
   }
 
   OriginList origins() {
