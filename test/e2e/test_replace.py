@@ -173,6 +173,31 @@ def test_what_the_input_contradicts_is_named(server, run):
     assert definition(server, "parts")["indexes"]["vector"]["metric_type"] == "L2"
 
 
+def test_kept_fields_read_the_cells_as_before(server, run):
+    client = MilvusClient(server.uri)
+    schema = client.create_schema(enable_dynamic_field=True).add_field("id", DataType.INT64, is_primary=True)
+    schema.add_field("tenant", DataType.INT64, is_partition_key=True).add_field("floor", DataType.INT32)
+    schema.add_field("version", DataType.JSON).add_field("v", DataType.FLOAT_VECTOR, dim=2)
+    indexes = client.prepare_index_params()
+    indexes.add_index("v", metric_type="L2")
+    indexes.add_index("zip", "INVERTED", "zips", params={"json_path": "zip", "json_cast_type": "varchar"})
+    client.create_collection("cells", schema=schema, index_params=indexes)
+    table = 'id,tenant,floor,version,zip,v\n1,003,007,1.10,12345,"[1,0]"\n2,4,8,beta,54321,"[1,0]"\n'
+
+    assert WARNING not in run("cells", table, "--replace")
+    first = server.rows("cells", ["tenant", "floor", "version", "zip"])[0]
+    assert (first["tenant"], first["floor"], first["zip"]) == (3, 7, "12345") and "1.10" in first["version"]
+    assert "line 2" in run("cells", table.replace("007", "7.5"), "--replace", status=1)
+
+
+def test_the_stored_nulls_do_not_apply_to_an_export(server, run, tmp_path):
+    run("marked", 'id,name,vector\n1,?,"[1,0]"\n', "--null", "?")
+    server.rest("entities/insert", collectionName="marked", data=[{"id": 2, "name": "?", "vector": [1, 0]}])
+    server.run("export", "marked", "--output", tmp_path / "a.parquet")
+    assert WARNING not in server.run("import", tmp_path / "a.parquet", "--collection", "marked", "--replace").stderr
+    assert server.rows("marked", ["name"])[1]["name"] == "?"
+
+
 def test_an_export_with_a_repeated_key_does_not_replace_unique_keys(server, run, tmp_path):
     server.rest("collections/create", collectionName="loose", dimension=2)
     server.rest("partitions/create", collectionName="loose", partitionName="old")

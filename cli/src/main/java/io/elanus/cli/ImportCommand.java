@@ -177,6 +177,10 @@ final class ImportCommand implements Command {
             : exists || replacement != null
                 ? RowConverter.forSynchronized(schema, options.typedColumns())
                 : RowConverter.forInferred(schema, options.typedColumns());
+    if (replacement != null) {
+      converter.keepAsText(options.textColumns());
+      converter.keepAsText(replacement.keysIndexedAsText());
+    }
     RowWriter writer = writer(invocation, input, definition, converter, replacement != null);
     long rows = isDryRun || appends || syncs || writer.embeds() ? writer.check(exists) : 0;
     ObjectNode json = JsonNodeFactory.instance.objectNode().put("collection", target.name());

@@ -208,6 +208,18 @@ record Replacement(CollectionDefinition old, List<ReplicaInfo> replicas) {
     }
   }
 
+  /// Returns the dynamic keys whose index covers only strings.
+  List<String> keysIndexedAsText() {
+    return old.indexes().stream()
+        .filter(index -> old.schema().field(index.getFieldName()) == null)
+        .filter(index ->
+            "varchar"
+                .equalsIgnoreCase(
+                    KeyValuePairs.toMap(index.getParamsList()).get(IndexParamKeys.JSON_CAST_TYPE)))
+        .map(IndexDescription::getFieldName)
+        .toList();
+  }
+
   /// Returns the resource group of each replica.
   List<String> replicaGroups() {
     return replicas.stream().map(ReplicaInfo::getResourceGroupName).toList();

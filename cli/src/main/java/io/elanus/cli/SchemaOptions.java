@@ -41,6 +41,7 @@ final class SchemaOptions {
 
   private final Invocation invocation;
   private final Choices choices;
+  private List<String> textColumns = List.of();
   private final String metric;
   private final String modelName;
 
@@ -116,6 +117,11 @@ final class SchemaOptions {
     return choices.types().keySet();
   }
 
+  /// Returns the CSV columns in which [#infer] has found text.
+  List<String> textColumns() {
+    return textColumns;
+  }
+
   /// Returns the definition of the collection `name` for `input`, and installs its model.
   ///
   /// @param old the schema of the collection to replace, or null
@@ -123,6 +129,7 @@ final class SchemaOptions {
       Input input, String name, @Nullable CollectionSchema old, ServerModels models) {
     SchemaInference inference =
         new SchemaInference(input, choices, old, invocation.terminal()::note);
+    textColumns = inference.textColumns();
     ModelId modelId = model(old);
     boolean hasText = !inference.embeddedColumns().isEmpty();
     boolean namesModel = invocation.has("model") && !modelName.equals(NO_MODEL);

@@ -246,6 +246,7 @@ final class SelectionOptions {
             ? invocation.option("rows")
             : values("rows").getFirst(),
         values("null"),
+        invocation.has("null") || (syncs && options.containsKey("null")),
         values("omit"),
         acceptsNewColumns ? values("omit") : invocation.options("omit"),
         options.containsKey("allow-secrets"));

@@ -48,6 +48,9 @@ final class ColumnProfile {
   private static final Set<Kind> NUMBER_LISTS =
       EnumSet.of(Kind.INTEGER_LIST, Kind.REAL_LIST, Kind.EMPTY_LIST);
 
+  private static final Set<DataType> NARROW_NUMBERS =
+      Set.of(DataType.INT8, DataType.INT16, DataType.INT32, DataType.FLOAT);
+
   /// The spellings of a missing value that pandas, R and databases write.
   private static final Set<String> NULL_MARKERS =
       Set.of(
@@ -249,6 +252,7 @@ final class ColumnProfile {
   /// malformed is an invalid row, and no reason for another type.
   boolean fits(FieldSchema field) {
     return values == 0
+        || isDeclared(field)
         || switch (field.type().kind()) {
           case BOOLEAN -> hasOnly(Kind.BOOLEAN);
           case INTEGER -> hasOnly(Kind.INTEGER);
@@ -260,6 +264,18 @@ final class ColumnProfile {
           case JSON, FLOAT_VECTOR, BYTE_VECTOR, SPARSE_VECTOR -> true;
           case VECTOR_ARRAY, STRUCT_ARRAY -> false;
         };
+  }
+
+  /// Returns whether inference cannot have chosen `field`, so that only `--type` may change it.
+  static boolean isDeclared(FieldSchema field) {
+    return field.flags().partitionKey()
+        || field.flags().clusteringKey()
+        || NARROW_NUMBERS.contains(field.type());
+  }
+
+  /// Returns whether the values are CSV cells that a new field would hold as strings.
+  boolean hasTextCells() {
+    return isText && type().isString();
   }
 
   private boolean fitsList(DataType element) {

@@ -45,6 +45,7 @@ public final class Input implements AutoCloseable {
   private final Path root;
   private final ReadOptions options;
   private final Selection selection;
+  private boolean appliesNulls;
   private final Consumer<String> notes;
   private final Set<String> noted = new HashSet<>();
   private final SkippedFiles skipped = new SkippedFiles();
@@ -84,6 +85,7 @@ public final class Input implements AutoCloseable {
       throw CommandException.of(path, e);
     }
     input.checkOptions();
+    input.appliesNulls = !selection.nulls().isEmpty() && input.isPlainTable();
     return input;
   }
 
@@ -194,11 +196,14 @@ public final class Input implements AutoCloseable {
       throw new CommandException("--encoding applies only to CSV and text files");
     } else if (selection.rows() != null && !has(Format.JSON)) {
       throw new CommandException("--rows applies only to JSON files");
-    } else if (!(selection.nulls().isEmpty() && selection.expected().isEmpty())
-        && (passageColumn() != null || exportedCollection() != null)) {
+    } else if ((selection.requiresNulls() || !selection.expected().isEmpty()) && !isPlainTable()) {
       throw new CommandException(
           "--null and --omit apply neither to documents nor to an export; if the collection has stored them, --reselect discards them");
     }
+  }
+
+  private boolean isPlainTable() {
+    return passageColumn() == null && exportedCollection() == null;
   }
 
   boolean has(Format format) {
@@ -292,7 +297,7 @@ public final class Input implements AutoCloseable {
       if ((value.isDouble() || value.isFloat()) && Double.isNaN(value.doubleValue())) {
         note("NaN in the column " + cell.getKey() + " is read as null");
         cell.setValue(values.nullNode());
-      } else if (!selection.nulls().isEmpty()
+      } else if (appliesNulls
           && value.isValueNode()
           && selection.nulls().contains(value.asString("").strip())) {
         cell.setValue(values.nullNode());

@@ -17,6 +17,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.text.Normalizer;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -65,6 +66,7 @@ public final class RowConverter {
 
   private final Map<String, String> fieldNames = new HashMap<>();
   private final Set<String> suppliedInputs = new HashSet<>();
+  private final Set<String> textColumns = new HashSet<>();
 
   private RowConverter(CollectionSchema schema, boolean isExport, Set<String> inferredFields) {
     this.schema = schema;
@@ -87,7 +89,7 @@ public final class RowConverter {
   public static RowConverter forSynchronized(CollectionSchema schema, Set<String> typedColumns) {
     RowConverter converter = forInferred(schema, typedColumns);
     schema.fields().stream()
-        .filter(field -> field.type().isString())
+        .filter(field -> field.type().isString() || ColumnProfile.isDeclared(field))
         .forEach(field -> converter.inferredFields.remove(field.name()));
     return converter;
   }
@@ -97,6 +99,12 @@ public final class RowConverter {
   /// @param isExport whether the rows come from `elanus export`, in which JSON values are strings
   public static RowConverter forDeclared(CollectionSchema schema, boolean isExport) {
     return new RowConverter(schema, isExport, Set.of());
+  }
+
+  /// Keeps the scalar cells of these CSV columns as strings in a JSON field or a dynamic key, where
+  /// `1e5` would otherwise become a number.
+  public void keepAsText(Collection<String> columns) {
+    textColumns.addAll(columns);
   }
 
   public boolean isExport() {
@@ -364,6 +372,9 @@ public final class RowConverter {
       return value;
     }
     JsonNode parsed = isText || type.isVector() ? ColumnProfile.parse(value.stringValue()) : value;
+    if (type == DataType.JSON && !parsed.isContainer() && textColumns.contains(column)) {
+      parsed = value;
+    }
     // A JSON field would take a string that looks like a document for that document.
     return field != null && type == DataType.JSON && !field.isDynamic()
         ? JsonNodeFactory.instance.stringNode(parsed.toString())

@@ -250,6 +250,11 @@ public final class SchemaInference {
     return embedded;
   }
 
+  /// Returns the CSV columns whose cells are strings, even those that look like numbers.
+  public List<String> textColumns() {
+    return columns.keySet().stream().filter(name -> profile(name).hasTextCells()).toList();
+  }
+
   private List<String> chooseEmbedded(Input input) {
     if (!choices.embed().isEmpty()) {
       return choices.embed();

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// @param rows the key or JSON Pointer of the rows in a JSON file, or `none` for one row per
 ///   object; null to detect it
 /// @param nulls the strings that stand for null in any column
+/// @param requiresNulls whether to reject an input to which these do not apply
 /// @param omitted the columns to leave out
 /// @param expected those of them that the input must have, because their names may be misspelled
 /// @param allowsSecrets whether private keys and well-known files with credentials are read too
@@ -21,6 +22,7 @@ public record Selection(
     @Nullable Boolean asDocuments,
     @Nullable String rows,
     List<String> nulls,
+    boolean requiresNulls,
     List<String> omitted,
     List<String> expected,
     boolean allowsSecrets) {}

@@ -58,6 +58,7 @@ class ImportedValuesTest {
         /* asDocuments= */ null,
         rows,
         nulls,
+        /* requiresNulls= */ !nulls.isEmpty(),
         omitted,
         /* expected= */ omitted,
         /* allowsSecrets= */ false);
