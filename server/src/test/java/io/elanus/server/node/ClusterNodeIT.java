@@ -767,10 +767,12 @@ class ClusterNodeIT {
         .hasMessageContaining("elanus.cluster.secret");
 
     Settings exposed =
-        secured.with(
+        Settings.of(
             Map.of(
-                "elanus.cluster.secret",
-                "",
+                "common.http.managementPort",
+                "0",
+                "common.security.authorizationEnabled",
+                "true",
                 "elanus.cluster.bind",
                 "0.0.0.0",
                 "elanus.cluster.address",
