@@ -92,6 +92,8 @@ stage_lint() {
   "$work/checks/bin/ruff" check --no-cache
   "$work/checks/bin/python" test/docs/check_pages.py
   actionlint .github/workflows/*.yml
+  diff <(compgen -A function stage_ | sed 's/^stage_//' | sort) <(.ci/run --long --list | sort) ||
+    fail "run_all in .ci/run must name each stage once; otherwise neither a complete run nor a job of the workflow runs it"
   ./mvnw -B -q -Panalysis -pl '!bom' spotless:check checkstyle:check@sizes
 }
 

@@ -1,5 +1,5 @@
-# Runs .ci/run for every change, and .ci/run --long every night or on request. Other jobs run the README's commands on
-# other platforms, and the deployment files.
+# Runs the stages of .ci/run as parallel jobs for every change, and those of .ci/run --long every night or on request.
+# Other jobs run the README's commands on other platforms, and the deployment files.
 name: CI
 on:
   push:
@@ -20,8 +20,34 @@ concurrency:
   group: ${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
+env:
+  TIER: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && '--long' || '' }}
+
 jobs:
-  test:
+  plan:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    outputs:
+      stages: ${{ steps.list.outputs.stages }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - name: List the stages
+        id: list
+        shell: bash
+        env:
+          CI_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
+        run: .ci/run ${TIER:+"$TIER"} --list | jq -Rnr '"stages=\([inputs])"' >>"$GITHUB_OUTPUT"
+
+  stage:
+    needs: plan
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: ${{ fromJSON(needs.plan.outputs.stages) }}
+    name: ${{ matrix.stage }}
     runs-on: ubuntu-24.04
     # Ubuntu ships Chromium only as a snap. The privileges are for the tests that mount a small file system.
     container:
@@ -29,10 +55,9 @@ jobs:
       options: --privileged --init
     timeout-minutes: 300
     env:
-      TIER: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && '--long' || '' }}
+      STAGE: ${{ matrix.stage }}
       SEED: ${{ inputs.seed }}
       ROUNDS: 4
-      CI_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
     steps:
       - name: Install the prerequisites
         run: |
@@ -51,14 +76,25 @@ jobs:
           init-shell: none
       # No JDK 25 is installed, so this also tests its download.
       - name: Test
-        run: .ci/run ${TIER:+"$TIER"}
+        run: .ci/run ${TIER:+"$TIER"} "$STAGE"
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: test-reports
+          name: test-reports-${{ matrix.stage }}
           path: |
             **/target/*-reports
             target/ci/logs
+
+  # The check for a branch rule to require, because the set of stages varies. A skipped job would count as passed.
+  test:
+    needs: stage
+    if: always()
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+      - env:
+          RESULT: ${{ needs.stage.result }}
+        run: test "$RESULT" = success
 
   platforms:
     strategy:
