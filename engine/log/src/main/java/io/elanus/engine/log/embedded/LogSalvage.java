@@ -189,7 +189,7 @@ public final class LogSalvage {
     if (bytes.length > guess.bytes()) {
       lastDurable = Math.max(lastDurable, base);
     }
-    if (header == null) { // A valid header would belong to another log.
+    if (header == null && !guess.isSaltErased()) { // A valid header would belong to another log.
       scanRecords(path, bytes, guess);
     }
   }
@@ -228,7 +228,14 @@ public final class LogSalvage {
       long to = scanner.offset();
       extents.add(new Extent(path, header.salt(), next, from, to));
       next = scanner.sequence();
-      if (!scanner.skipDamage(bytes, /* origin= */ 0, isEndUnknown || next <= lastDurable)) {
+      // A record of a later fsync proves that the whole group of the invalid record was durable, so
+      // the scan continues within that group instead of at the proof.
+      boolean isDurable =
+          isEndUnknown
+              || next <= lastDurable
+              || new RecordScanner(header.salt(), to, next)
+                  .skipDamage(bytes, /* origin= */ 0, /* isDurable= */ false);
+      if (!isDurable || !scanner.skipDamage(bytes, /* origin= */ 0, /* isDurable= */ true)) {
         return;
       }
       problems.add(

@@ -64,6 +64,12 @@ record LogSegmentHeader(
         base, /* previousBase= */ -1, /* previousBytes= */ 0, salt, pchannel);
   }
 
+  /// Returns whether the salt is one repeated byte, as in a bad or erased sector. A client can
+  /// predict that salt, and put frames with it into its rows.
+  boolean isSaltErased() {
+    return salt == Integer.rotateLeft(salt, Byte.SIZE);
+  }
+
   /// Like [#read], for the first `bytesRead` bytes of a file.
   static @Nullable LogSegmentHeader parse(byte[] bytes, int bytesRead, String name) {
     ByteBuffer in = RecordFrame.littleEndian(bytes);

@@ -12,11 +12,15 @@ import java.util.zip.CRC32C;
 /// | 4..7 | CRC32C of header and payload, computed with the segment's salt in this field |
 /// | 8..15 | sequence, which is the message id |
 /// | 16..19 | index g of the record within its fsync group |
-/// | 20..23 | 0 |
+/// | 20..23 | low 32 bits of the file offset of byte 0 |
 /// | 24..23+n | payload |
 ///
 /// A group is written only after the previous group is durable, so a valid record proves that every
 /// sequence below `sequence - g` was durable.
+///
+/// A row can contain any bytes, including a frame, and a search for the next record after damage
+/// passes through them. The salt rules out a frame that was made up or copied from another file,
+/// and the offset one that was copied from this file.
 final class RecordFrame {
   static final int HEADER_BYTES = 24;
 
@@ -27,11 +31,19 @@ final class RecordFrame {
   }
 
   /// Appends the header for `payload` to `target` without changing the payload's position.
+  ///
+  /// @param origin the file offset at which the first byte of `target` will be written
   static void putHeader(
-      ByteBuffer target, int salt, long sequence, int groupIndex, ByteBuffer payload, CRC32C crc) {
+      ByteBuffer target,
+      long origin,
+      int salt,
+      long sequence,
+      int groupIndex,
+      ByteBuffer payload,
+      CRC32C crc) {
     int offset = target.position();
     target.putInt(payload.remaining()).putInt(salt).putLong(sequence);
-    target.putInt(groupIndex).putInt(0);
+    target.putInt(groupIndex).putInt((int) (origin + offset));
     crc.reset();
     crc.update(target.duplicate().flip().position(offset));
     crc.update(payload.duplicate());
@@ -55,8 +67,14 @@ final class RecordFrame {
     return in.getLong(offset + 8) - Integer.toUnsignedLong(in.getInt(offset + 16));
   }
 
+  /// Returns whether the frame at `offset` was written where it is, if `in` has the file from the
+  /// offset `origin`.
+  static boolean isInPlace(ByteBuffer in, long origin, int offset) {
+    return in.getInt(offset + 20) == (int) (origin + offset);
+  }
+
   /// Returns whether the frame at `offset`, which must be fully contained in `bytes`, has a valid
-  /// checksum and reserved field.
+  /// checksum.
   static boolean isIntact(byte[] bytes, int offset, int salt, CRC32C crc) {
     ByteBuffer in = littleEndian(bytes);
     int length = in.getInt(offset);
@@ -69,6 +87,6 @@ final class RecordFrame {
     crc.update(salt >>> 16);
     crc.update(salt >>> 24);
     crc.update(bytes, offset + 8, HEADER_BYTES - 8 + length);
-    return (int) crc.getValue() == stored && in.getInt(offset + 20) == 0;
+    return (int) crc.getValue() == stored;
   }
 }

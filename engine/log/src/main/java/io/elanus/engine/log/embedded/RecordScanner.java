@@ -77,7 +77,8 @@ final class RecordScanner {
     // Record boundaries are unknown after an invalid record, so every byte offset is tried.
     for (int at = from; at <= bytes.length - RecordFrame.HEADER_BYTES; at++) {
       long found = RecordFrame.sequence(in, at);
-      if (found > sequence
+      if (RecordFrame.isInPlace(in, origin, at)
+          && found > sequence
           && found <= sequence + (at - from) / RecordFrame.HEADER_BYTES
           && (isDurable || RecordFrame.groupStart(in, at) > sequence)
           && isIntact(bytes, in, at, found)) {

@@ -376,7 +376,8 @@ final class SegmentedLog {
       if (out.remaining() < RecordFrame.HEADER_BYTES) {
         offset = flush(out, offset);
       }
-      RecordFrame.putHeader(out, active.header().salt(), firstSequence + index, index, record, crc);
+      RecordFrame.putHeader(
+          out, offset, active.header().salt(), firstSequence + index, index, record, crc);
       index++;
       offset = copy(record.duplicate(), out, offset);
     }
