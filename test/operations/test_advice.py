@@ -296,12 +296,12 @@ def test_a_link_asks_for_a_resync_after_a_repair_of_the_wal(tmp_path):
         east.kill()
         for file in east.data.glob("wal/*/*.wal"):
             file.write_bytes(file.read_bytes().replace(b"row number 3", b"row number ?"))
-        assert "Kept: 2 unflushed rows" in offline("repair", "--data", east.data, "--yes")
+        assert "Kept: 3 unflushed rows" in offline("repair", "--data", east.data, "--yes")
         restart(east)
-        assert keys_of(east, "notes") == [1, 2]
+        assert keys_of(east, "notes") == [1, 2, 4]
         assert "a repair has removed records" in east.run("replication", "status", status=1).stdout
         east.run("replication", "resync", "--target", west.uri, "--yes")
-        assert keys_of(west, "notes") == [1, 2]
+        assert keys_of(west, "notes") == [1, 2, 4]
 
 
 def test_advice_of_a_repair_that_cannot_proceed(tmp_path):

@@ -38,13 +38,14 @@ final class RepairCommand implements Command {
 
     Verifies the data, says what a repair would lose, and asks before it changes anything.
     A repair takes damaged segments and delta logs out of service, and keeps their files in
-    the directory .quarantine. In a cluster, it also gives up the unreadable records of a WAL.
+    the directory .quarantine. It gives up the unreadable records of a WAL, and keeps the
+    writes before and after them.
     Damaged metadata cannot be repaired; restore a backup, or see 'elanus help recover'.
 
     Without --data, repairs a running server or cluster. This requires an administrator.
 
-      --data DIR             Repairs the directory of a stopped standalone server. This also
-                             resets the shards of a damaged WAL to their last intact write.
+      --data DIR             Repairs the directory of a stopped standalone server. Its WAL can
+                             be repaired only in this way.
       --yes                  Repairs without asking.
 
     """;

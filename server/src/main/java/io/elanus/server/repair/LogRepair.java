@@ -20,7 +20,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +39,9 @@ final class LogRepair implements LogSalvage.Editor {
   private TxnAssembler assembler = new TxnAssembler();
   private List<ByteBuffer> output = new ArrayList<>();
   private @Nullable Replayed end;
+
+  /// Whether the stored checkpoints need any of the lost records.
+  private boolean hasGaps;
 
   /// The position of the next record of the new log.
   private long next;
@@ -70,23 +72,21 @@ final class LogRepair implements LogSalvage.Editor {
       }
     }
     gaps.forEach(replay::addGap);
-    if (gaps.isEmpty()) {
-      replay.shards().clear();
-    }
+    hasGaps = !gaps.isEmpty();
     log.rewrite(root, next, salts, this);
-    return gaps.isEmpty() ? Optional.empty() : Optional.of(Objects.requireNonNull(end));
+    return Optional.ofNullable(end);
   }
 
   /// Returns the losses of [#writeTo].
   List<ShardRepair.Loss> losses() {
-    return replay.shards().stream().flatMap(shard -> shard.loss().stream()).toList();
+    return replay.losses();
   }
 
   @Override
   public List<ByteBuffer> edit(List<WalRecord> records) {
     output = new ArrayList<>();
     for (WalRecord record : records) {
-      if (replay.skipGapsBefore(record.id().value())) {
+      if (!pending.isEmpty() && !pending.getLast().id().next().equals(record.id())) {
         assembler = new TxnAssembler(); // A transaction with a gap is lost as a whole.
       }
       pending.add(record);
@@ -108,9 +108,10 @@ final class LogRepair implements LogSalvage.Editor {
   @Override
   public List<ByteBuffer> finish() {
     output = new ArrayList<>();
-    replay.skipGapsBefore(log.end());
     fillTo(log.end());
-    end = replay.finish(() -> new MessageId(next - 1), this::add, /* skipped= */ List.of());
+    if (hasGaps) {
+      end = replay.finish(() -> new MessageId(next - 1), this::add, /* skipped= */ List.of());
+    }
     return output;
   }
 

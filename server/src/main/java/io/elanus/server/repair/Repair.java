@@ -298,21 +298,28 @@ public final class Repair {
   }
 
   private void announce(ShardRepair.Loss loss) {
+    // "At least 0 rows" would suggest that nothing is lost.
+    String amount =
+        loss.rows() + loss.deletes() == 0
+            ? "an unknown number of rows and deletes"
+            : "at least %d rows and %d deletes".formatted(loss.rows(), loss.deletes());
     consequences.add(
-        "LOST: unflushed writes to collection %s (shard %s) since %s: those in the unreadable records and after them, with at least %d rows and %d deletes. Kept: %d unflushed rows."
+        "LOST: unflushed writes to collection %s (shard %s) between %s and %s, where the log has %s, with %s. Kept: %d unflushed rows."
             .formatted(
                 nameOf(loss.collection()),
                 loss.vchannel(),
                 DataFile.timeOf(loss.since()),
-                loss.rows(),
-                loss.deletes(),
+                DataFile.timeOf(loss.until()),
+                loss.gaps() == 1 ? "a gap" : loss.gaps() + " gaps",
+                amount,
                 loss.keptRows()));
     losesDeletes = true;
     // The delete of an upsert can be flushed before its row.
     long deletes =
         found.catalog.deltas().values().stream()
-            .filter(each ->
-                each.vchannel().equals(loss.vchannel()) && each.maxTs().isAfter(loss.since()))
+            .filter(each -> each.vchannel().equals(loss.vchannel()))
+            .filter(
+                each -> each.maxTs().isAfter(loss.since()) && loss.until().isAtLeast(each.minTs()))
             .mapToLong(DeltaLogMeta::entries)
             .sum();
     if (deletes > 0) {

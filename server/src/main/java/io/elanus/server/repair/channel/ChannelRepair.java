@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
 /// tasks.
 ///
 /// Records in a bucket or a topic cannot be rewritten. The unreadable ones become gaps that
-/// [readers skip][RepairedLog], and the shards keep the writes before and after them. Only a shard
-/// whose creation or change of schema was lost restarts at the end of the log.
+/// [readers skip][RepairedLog]. A unit that its [shard][ShardRepair] cannot keep stays in the log
+/// too, so that shard restarts at the end of the log.
 ///
 /// Not thread-safe. Methods block.
 public final class ChannelRepair {
@@ -78,20 +78,19 @@ public final class ChannelRepair {
     // Even a flush point before the start of the log is usable, because that is a gap too.
     ChannelReplay replay =
         new ChannelReplay(walLog.pchannel(), stored, meta, catalog, /* first= */ 0);
-    replay.shards().forEach(ShardRepair::keepLaterWrites);
     gaps.forEach(replay::addGap);
     if (isShort) {
       // New records take these positions, so readers must not skip them.
       replay.addGap(new Gap(end.value() + 1, stored.state().position().value() + 1));
     }
     replayUnits(RepairedLog.of(walLog, gaps), from, replay);
-    replay.shards().forEach(shard -> shard.loss().ifPresent(ChannelRepair::report));
     ProgressStore.endLinks(
         meta, catalog.replication().targets(), "a repair has removed records from the WAL");
     // A reader reaches the end of the log only through a record, and the last ones may be lost.
     List<ByteBuffer> records =
         new ArrayList<>(List.of(ChannelReplay.placeholder(walLog.pchannel())));
     Replayed replayed = replay.finish(() -> end, records::add, gaps);
+    replay.losses().forEach(ChannelRepair::report);
     walLog.append(records).join();
     return Optional.of(replayed);
   }
@@ -145,7 +144,6 @@ public final class ChannelRepair {
       try (WalUnitReader units = WalUnitReader.open(walLog, from)) {
         while (!units.isDone(end)) {
           for (WalUnit unit : units.next(LogReplay.BATCH_BYTES, end)) {
-            replay.skipGapsBefore(unit.first().value());
             if (!replay.keep(unit)) {
               replay.giveUp(unit.vchannel());
             }
@@ -153,7 +151,6 @@ public final class ChannelRepair {
         }
       }
     }
-    replay.skipGapsBefore(Long.MAX_VALUE);
   }
 
   private static void report(ShardRepair.Loss loss) {
@@ -161,6 +158,7 @@ public final class ChannelRepair {
         .addKeyValue("collection", loss.collection().name())
         .addKeyValue("vchannel", loss.vchannel())
         .addKeyValue("since", DataFile.timeOf(loss.since()))
+        .addKeyValue("until", DataFile.timeOf(loss.until()))
         .addKeyValue("minLostRows", loss.rows() == 0 ? "unknown" : Long.toString(loss.rows()))
         .addKeyValue("keptRows", loss.keptRows())
         .log("a repair has given up WAL records that may have held writes of the shard");

@@ -21,10 +21,10 @@ import io.elanus.wire.message.WalMessage;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -93,22 +93,18 @@ public final class ChannelReplay {
     gaps.add(gap);
   }
 
-  public Collection<ShardRepair> shards() {
-    return shards.values();
-  }
-
-  /// Passes over the gaps that end by `position`, and returns whether there were any.
-  public boolean skipGapsBefore(long position) {
-    int before = gaps.size();
+  /// Passes over the gaps that end by `position`, and so before the tick `after`.
+  private void skipGapsBefore(long position, HybridTs after) {
     while (!gaps.isEmpty() && gaps.getFirst().to() <= position) {
       Gap gap = gaps.removeFirst();
-      shards.values().forEach(shard -> shard.skip(gap, lastTick));
+      shards.values().forEach(shard -> shard.skip(gap, lastTick, after));
     }
-    return gaps.size() < before;
   }
 
-  /// Returns whether its shard keeps `unit`, the next one of the log.
+  /// Returns whether its shard keeps `unit`, the next one of the log. If not, the caller must
+  /// remove the unit from the log, or [give up][#giveUp] the shard.
   public boolean keep(WalUnit unit) {
+    skipGapsBefore(unit.first().value(), unit.tick());
     lastTick = unit.tick();
     ShardRepair shard = shards.get(unit.vchannel());
     boolean isKept = shard == null || shard.keep(unit);
@@ -120,7 +116,7 @@ public final class ChannelReplay {
 
   /// Lets a shard lose all its unflushed writes, and restart at the end of the log.
   void giveUp(VChannel vchannel) {
-    shards.remove(vchannel);
+    Objects.requireNonNull(shards.get(vchannel)).giveUp();
   }
 
   /// Returns the state at the end of the log, after the records that close the stale shards.
@@ -129,7 +125,9 @@ public final class ChannelReplay {
   /// @param log receives those records
   /// @param skipped the gaps that remain in the log
   public Replayed finish(Supplier<MessageId> last, Consumer<ByteBuffer> log, List<Gap> skipped) {
-    lastTick = HybridTs.max(tickBound, HybridTs.max(lastTick, state.lastTick()));
+    HybridTs endTick = HybridTs.max(tickBound, HybridTs.max(lastTick, state.lastTick()));
+    skipGapsBefore(Long.MAX_VALUE, endTick);
+    lastTick = endTick;
     ShardRepair.Appender appender =
         message -> {
           lastTick = lastTick.plus(1);
@@ -150,5 +148,10 @@ public final class ChannelReplay {
     });
     return new Replayed(
         state.snapshot().with(finalShards, lastTick), intact, /* isComplete= */ false, skipped);
+  }
+
+  /// Returns what the shards have lost. Call it after [#finish].
+  public List<ShardRepair.Loss> losses() {
+    return shards.values().stream().flatMap(shard -> shard.loss().stream()).toList();
   }
 }

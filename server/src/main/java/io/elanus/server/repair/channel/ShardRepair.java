@@ -23,21 +23,24 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
-/// Decides which units of a damaged log one shard keeps: those before its *cut*, the first gap that
-/// may have held one of its unflushed writes. If it had flushed later data, it also keeps the
-/// intact units up to that data, because an upsert's row and delete are flushed separately.
+/// Decides which units of a damaged log one shard keeps: all intact ones, before and after the
+/// gaps, that its consumers can replay. They cannot replay an insert whose change of schema is
+/// lost, or anything if the log has neither the shard's flush point nor its creation.
 ///
 /// Not thread-safe.
 public final class ShardRepair {
-  /// The unflushed writes that a shard loses after the tick `since`.
+  /// The unflushed writes that a shard loses, all of which are between the ticks `since` and
+  /// `until`.
   ///
-  /// @param rows a lower bound, like `deletes`, because the gaps cannot be counted
+  /// @param gaps the number of gaps that may have held some of them
+  /// @param rows a lower bound, like `deletes`, because the contents of a gap are unknown
   public record Loss(
       VChannel vchannel,
       CollectionMeta collection,
       HybridTs since,
+      HybridTs until,
+      int gaps,
       long rows,
       long deletes,
       long keptRows) {}
@@ -70,9 +73,12 @@ public final class ShardRepair {
   /// Whether the stored state and the log no longer yield the shard's state.
   private boolean isStale;
 
-  private @Nullable HybridTs cutTick;
+  /// The number of gaps that may have held its unflushed writes.
+  private int gaps;
+
+  private HybridTs lostSince = HybridTs.ZERO;
+  private HybridTs lostUntil = HybridTs.ZERO;
   private HybridTs flushPointTick;
-  private HybridTs newestFlushed = HybridTs.ZERO;
   private int schemaVersion;
   private long storedRows;
   private long lostRows;
@@ -92,12 +98,8 @@ public final class ShardRepair {
     for (SegmentRecord record : catalog.segments().values()) {
       if (record.meta().location().vchannel().equals(vchannel)) {
         flushed.add(record.id());
-        newestFlushed = HybridTs.max(newestFlushed, record.meta().stats().maxTs());
       }
     }
-    catalog.deltas().values().stream()
-        .filter(delta -> delta.vchannel().equals(vchannel))
-        .forEach(delta -> newestFlushed = HybridTs.max(newestFlushed, delta.maxTs()));
     FlushPoint point = stored.flushPoints().get(vchannel);
     for (ShardState.Snapshot shard : stored.state().shards()) {
       if (shard.vchannel().equals(vchannel)) {
@@ -116,22 +118,19 @@ public final class ShardRepair {
       flushPointTick = point.tick();
       schemaVersion = point.collection().schema().version();
       flushed.addAll(point.ahead().segments());
-      newestFlushed = HybridTs.max(newestFlushed, point.ahead().deltaTick());
     }
   }
 
-  /// Also keeps the units after the cut, as far as they fit the schema.
-  void keepLaterWrites() {
-    newestFlushed = HybridTs.MAX;
-  }
-
-  /// Passes over a gap that follows the tick `before`.
-  void skip(Gap gap, HybridTs before) {
+  /// Passes over a gap between the ticks `before` and `after`.
+  void skip(Gap gap, HybridTs before, HybridTs after) {
     boolean isAfterState = gap.to() - 1 > statePosition;
     isStale |= isAfterState;
     boolean wasIdle = isReplayable && !isAfterState && lastMessage < Math.max(start, gap.from());
-    if (start < gap.to() && !wasIdle && cutTick == null) {
-      cutTick = HybridTs.max(before, flushPointTick);
+    if (start < gap.to() && !wasIdle) {
+      if (gaps++ == 0) {
+        lostSince = HybridTs.max(before, flushPointTick);
+      }
+      lostUntil = after;
       isStale = true;
     }
   }
@@ -146,17 +145,25 @@ public final class ShardRepair {
       isStale &= lastMessage != Long.MAX_VALUE;
       start = unit.first().value();
       isReplayable = true;
-      cutTick = null;
+      gaps = 0;
       schemaVersion = create.collection().schema().version();
       segments.clear();
     }
     boolean isKept =
-        cutTick == null
-            || (isReplayable
-                && newestFlushed.isAtLeast(unit.tick())
-                && unit.messages().stream().allMatch(this::fitsSchema));
+        gaps == 0 || (isReplayable && unit.messages().stream().allMatch(this::fitsSchema));
+    if (!isKept) {
+      lostUntil = unit.tick();
+    }
     unit.messages().forEach(message -> count(message, isKept));
     return isKept;
+  }
+
+  /// Lets the shard lose all its unflushed writes, and restart at the end of the log.
+  void giveUp() {
+    isReplayable = false;
+    lostSince = flushPointTick;
+    lostRows += keptRows();
+    segments.clear();
   }
 
   /// The gap may have changed the schema.
@@ -224,10 +231,16 @@ public final class ShardRepair {
             /* lastMessage= */ null));
   }
 
-  public Optional<Loss> loss() {
-    long kept = segments.values().stream().mapToLong(UnflushedSegment::rows).sum();
+  private long keptRows() {
+    return segments.values().stream().mapToLong(UnflushedSegment::rows).sum();
+  }
+
+  Optional<Loss> loss() {
+    long kept = keptRows();
     long rows = Math.max(lostRows, storedRows - kept);
-    return Optional.ofNullable(cutTick)
-        .map(since -> new Loss(vchannel, collection, since, rows, lostDeletes, kept));
+    return gaps == 0
+        ? Optional.empty()
+        : Optional.of(
+            new Loss(vchannel, collection, lostSince, lostUntil, gaps, rows, lostDeletes, kept));
   }
 }

@@ -62,7 +62,8 @@ class RepairIT {
               "wal.segmentSize", "1"));
 
   private static final Pattern MAIN_LOSS =
-      Pattern.compile("default.main .* at least (\\d+) rows.* Kept: (\\d+)");
+      Pattern.compile(
+          "default.main .* with (?:at least (\\d+) rows|an unknown number).* Kept: (\\d+)");
 
   private static final String SEGMENT = "objects/segments/.*/compound";
   private static final String INDEX = "objects/indexes/.*";
@@ -183,7 +184,7 @@ class RepairIT {
       Matcher counts = MAIN_LOSS.matcher(announced);
       assertThat(counts.find()).as(announced).isTrue();
       int kept = Integer.parseInt(counts.group(2));
-      assertThat(Integer.parseInt(counts.group(1))).isEqualTo(ROWS - kept);
+      assertThat(counts.group(1)).isEqualTo(kept == ROWS ? null : Integer.toString(ROWS - kept));
       assertThat(announced).contains("deleted rows may return");
       expected.removeAll(range(3 * ROWS + kept, 4 * ROWS));
     }

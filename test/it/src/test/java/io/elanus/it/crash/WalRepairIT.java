@@ -26,12 +26,16 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -43,7 +47,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Damages the WAL of a server with unflushed writes, and compares what a repair keeps with the
-/// rows before the damaged write.
+/// result of all writes but the damaged ones.
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 @Tag("full")
 class WalRepairIT {
@@ -60,21 +64,23 @@ class WalRepairIT {
   /// Makes the log span several files.
   private static final String PADDING = "x".repeat(40_000);
 
-  /// The version of each key before the first write to the template, and after each write.
-  private static final List<Map<Integer, Integer>> history = new ArrayList<>();
+  /// The effect of each write to the template on the versions of the keys.
+  private static final List<Consumer<Map<Integer, Integer>>> history = new ArrayList<>();
 
   @TempDir static Path root;
   private final Path data = root.resolve("data");
 
   /// A record of the log.
   ///
-  /// @param writesBefore the number of writes that are complete before it
-  private record Frame(Path file, int offset, int length, Message body, int writesBefore) {}
+  /// @param write the index in the history of the write that it is a part of, or -1
+  private record Frame(Path file, int offset, int length, WalMessage message, int write) {
+    Message body() {
+      return message.body();
+    }
+  }
 
   @BeforeAll
   static void writeTemplate() throws IOException {
-    Map<Integer, Integer> rows = new TreeMap<>();
-    history.add(Map.of());
     try (Elanus db = Elanus.start(root.resolve("template"), SETTINGS);
         RestClient rest = new RestClient(db.uri())) {
       create(rest, "main");
@@ -82,25 +88,22 @@ class WalRepairIT {
         if (version == 3) {
           rest.postOk("partitions/create", PARTITION);
           write(rest, "insert", "p", /* first= */ 100, version);
+          history.add(_ -> {});
         } else if (version == 5) {
           rest.postOk(
               "entities/delete", "{\"collectionName\": \"main\", \"filter\": \"id in [1, 7]\"}");
-          rows.keySet().removeAll(List.of(1, 7));
+          history.add(rows -> rows.keySet().removeAll(List.of(1, 7)));
         } else {
-          rows.putAll(
-              write(
-                  rest,
-                  version % 2 == 0 ? "upsert" : "insert",
-                  "_default",
-                  firstKey(version),
-                  version));
+          String operation = version % 2 == 0 ? "upsert" : "insert";
+          Map<Integer, Integer> written =
+              write(rest, operation, "_default", firstKey(version), version);
+          history.add(rows -> rows.putAll(written));
         }
         if (version == 6) {
           rest.postOk("collections/release", MAIN);
           rest.postOk("partitions/drop", PARTITION);
           rest.postOk("collections/load", MAIN);
         }
-        history.add(new TreeMap<>(rows));
       }
     }
   }
@@ -110,28 +113,63 @@ class WalRepairIT {
     return 10 * (version - 1) - (version % 2 == 0 ? 5 : 0);
   }
 
+  /// Returns the version of each key if the writes of the `lost` records had never been made.
+  private static Map<Integer, Integer> rowsWithout(Frame... lost) {
+    Map<Integer, Integer> rows = new TreeMap<>();
+    IntStream.range(0, history.size())
+        .filter(write -> Stream.of(lost).noneMatch(frame -> frame.write() == write))
+        .forEach(write -> history.get(write).accept(rows));
+    return rows;
+  }
+
+  @Test
+  void startRefusesDamageAndRepairReportsTheGapBetweenTheWritesThatItKeeps() throws Exception {
+    copyTemplate(/* wasKilled= */ true);
+    List<Frame> frames = frames();
+    Frame upsert = frames.stream().filter(each -> each.write() == 1).toList().getLast();
+    Frame next = frames.get(frames.indexOf(upsert) + 1);
+    Frame previous = first(Message.Insert.class);
+    flip(upsert, /* offset= */ 0);
+    assertThatThrownBy(() -> Elanus.start(data, SETTINGS).close())
+        .hasMessageContaining("elanus repair --data");
+
+    Matcher gap =
+        Pattern.compile("between (\\S+) and (\\S+), where the log has a gap").matcher(repair());
+
+    assertThat(gap.find()).isTrue();
+    assertThat(Instant.parse(gap.group(1))).isBetween(timeOf(previous), timeOf(upsert));
+    assertThat(Instant.parse(gap.group(2))).isEqualTo(timeOf(next));
+    assertServes(rowsWithout(upsert));
+  }
+
+  private static Instant timeOf(Frame frame) {
+    return Instant.ofEpochMilli(frame.message().timeTick().physicalMs());
+  }
+
   @Test
   void keepsEverythingBeforeTheLastWrite() throws Exception {
     copyTemplate(/* wasKilled= */ false);
-    flip(last(Message.Insert.class), FRAME_BYTES + 100);
+    Frame insert = last(Message.Insert.class);
+    flip(insert, FRAME_BYTES + 100);
 
     assertThat(repair())
         .contains("default.main", "at least 10 rows", "Kept: 50 unflushed rows", "rows may return");
 
-    assertServes(history.get(7));
+    assertServes(rowsWithout(insert));
   }
 
   @Test
   void reportsADamagedLastRecordWithoutTheMark() throws Exception {
     killAfter(Message.CommitTxn.class);
-    flip(frames().getLast(), FRAME_BYTES);
+    Frame commit = frames().getLast();
+    flip(commit, FRAME_BYTES);
     Files.delete(mark());
 
     assertThat(repair())
         .contains("LOST: unflushed writes to collection default.main", "cannot tell")
         .doesNotContain("without losing");
 
-    assertServes(history.get(7));
+    assertServes(rowsWithout(commit));
   }
 
   @Test
@@ -189,7 +227,7 @@ class WalRepairIT {
 
   /// The catalog has dropped the partition `p`, so its rows must not return with a lost drop.
   @Test
-  void keepsTheWritesBeforeAnyDamagedRecord() throws Exception {
+  void losesOnlyTheWriteOfAnyDamagedRecord() throws Exception {
     copyTemplate(/* wasKilled= */ false);
     List<Frame> frames = frames();
     int creation = frames.indexOf(first(Message.CreateCollection.class));
@@ -203,31 +241,38 @@ class WalRepairIT {
         String announced = repair();
         System.out.printf("record %d, %s, killed: %b%n", i, frame.body().type(), wasKilled);
         boolean isLost = announced.contains("LOST");
-        assertServes(isLost ? history.get(frame.writesBefore()) : history.getLast());
+        assertThat(isLost || frame.write() < 0).as(announced).isTrue();
+        // A flush point, if one was saved in time, makes the creation unnecessary.
+        boolean isCreation =
+            frame.body() instanceof Message.CreateCollection
+                && !frame.message().vchannel().isControlChannel();
+        assertServes(isLost && isCreation ? Map.of() : rowsWithout(frame));
       }
     }
   }
 
   @Test
-  void keepsTheWritesBeforeATruncatedOrMissingFile() throws Exception {
+  void keepsTheWritesAroundATruncatedOrMissingFile() throws Exception {
     copyTemplate(/* wasKilled= */ true);
     Frame commit = last(Message.CommitTxn.class);
     try (RandomAccessFile file = new RandomAccessFile(commit.file().toFile(), "rw")) {
       file.setLength(commit.offset());
     }
     repair();
-    assertServes(history.get(7));
+    assertServes(rowsWithout(commit));
 
     copyTemplate(/* wasKilled= */ false);
-    List<Frame> frames = frames();
     Path second = logFiles().get(1);
-    Frame lost =
-        frames.stream().filter(each -> each.file().equals(second)).findFirst().orElseThrow();
-    flip(last(Message.Insert.class), FRAME_BYTES + 100);
+    Frame insert = last(Message.Insert.class);
+    Frame[] lost =
+        Stream.concat(
+                frames().stream().filter(each -> each.file().equals(second)), Stream.of(insert))
+            .toArray(Frame[]::new);
+    flip(insert, FRAME_BYTES + 100);
     Files.delete(second);
-    repair();
-    assertThat(lost.writesBefore()).isPositive();
-    assertServes(history.get(lost.writesBefore()));
+    assertThat(repair()).contains("2 gaps");
+    assertThat(rowsWithout(lost)).containsEntry(0, 1).containsEntry(60, 7);
+    assertServes(rowsWithout(lost));
   }
 
   @Test
@@ -240,22 +285,26 @@ class WalRepairIT {
 
     assertThat(repair()).contains("without losing a write").doesNotContain("LOST");
 
-    assertServes(history.getLast());
+    assertServes(rowsWithout());
   }
 
   @Test
-  void interruptedRepairKeepsThePrefix() throws Exception {
+  void repeatedRepairKeepsWhatAnInterruptedOneWouldHave() throws Exception {
     copyTemplate(/* wasKilled= */ true);
-    Frame frame = first(Message.DropPartition.class);
-    flip(frame, FRAME_BYTES);
+    Frame delete = frames().stream().filter(each -> each.write() == 4).findFirst().orElseThrow();
+    for (Frame frame : List.of(delete, first(Message.DropPartition.class))) {
+      flip(frame, FRAME_BYTES);
+    }
     // Fails the repair after it has changed the checkpoints.
     Path obstacle = Files.createDirectories(data.resolve("wal/.quarantine/ready/obstacle"));
     assertThatThrownBy(this::repair).isInstanceOf(IOException.class);
     Files.delete(obstacle);
 
-    assertThat(repair()).contains("at least 20 rows and 10 deletes");
+    assertThat(repair())
+        .contains("2 gaps", "an unknown number", "Kept: 60 unflushed rows", "rows may return");
 
-    assertServes(history.get(frame.writesBefore()));
+    assertThat(rowsWithout(delete)).containsKeys(1, 7);
+    assertServes(rowsWithout(delete));
   }
 
   /// A schema change flushes the rows of upserts, but not their deletes.
@@ -282,7 +331,7 @@ class WalRepairIT {
         .contains("default.main", "at least 10 rows")
         .doesNotContain("default.other");
 
-    assertServes(history.getLast());
+    assertServes(rowsWithout());
     try (Elanus db = Elanus.start(data, SETTINGS);
         RestClient rest = new RestClient(db.uri())) {
       assertThat(query(rest, "added == 7")).hasSize(10);
@@ -326,9 +375,10 @@ class WalRepairIT {
         int length = FRAME_BYTES + in.getInt(offset);
         WalMessage message = MessageCodec.decode(in.array(), offset + FRAME_BYTES, offset + length);
         Message body = message.body();
-        frames.add(new Frame(file, offset, length, body, writes));
         boolean isWrite = body instanceof Message.Insert || body instanceof Message.Delete;
-        if (body instanceof Message.CommitTxn || (isWrite && message.header().txnId() == 0)) {
+        boolean isInTxn = message.header().txnId() != 0;
+        frames.add(new Frame(file, offset, length, message, isWrite || isInTxn ? writes : -1));
+        if (body instanceof Message.CommitTxn || (isWrite && !isInTxn)) {
           writes++;
         }
         offset += length;
