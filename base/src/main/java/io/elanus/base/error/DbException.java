@@ -3,7 +3,8 @@ package io.elanus.base.error;
 import org.jspecify.annotations.Nullable;
 
 /// The exception for every failure that is reported to a client or to another role. It carries an
-/// [ErrorCode], an [ErrorType] and whether a retry may succeed.
+/// [ErrorCode], an [ErrorType], whether a retry may succeed, and an [ErrorReason] if its code is
+/// ambiguous.
 ///
 /// The factories produce Milvus's message format, `context: base text[name=value]: description`,
 /// where the base text is [ErrorCode#text]. Messages may quote client input of any size, so the
@@ -17,6 +18,7 @@ public final class DbException extends RuntimeException {
   private final ErrorType type;
   private final boolean retriable;
   private final @Nullable String objectKey;
+  private final @Nullable ErrorReason reason;
 
   private DbException(
       ErrorCode code,
@@ -24,17 +26,19 @@ public final class DbException extends RuntimeException {
       ErrorType type,
       boolean retriable,
       @Nullable Throwable cause,
-      @Nullable String objectKey) {
+      @Nullable String objectKey,
+      @Nullable ErrorReason reason) {
     super(ErrorText.abbreviate(message), cause);
     this.code = code;
     this.type = type;
     this.retriable = retriable;
     this.objectKey = objectKey == null && cause instanceof DbException e ? e.objectKey : objectKey;
+    this.reason = reason;
   }
 
   /// Creates an error with exactly this message.
   public static DbException withExactMessage(ErrorCode code, String message) {
-    return new DbException(code, message, code.type(), code.isRetriable(), null, null);
+    return new DbException(code, message, code.type(), code.isRetriable(), null, null, null);
   }
 
   /// Creates an error with the message `context: base text`.
@@ -101,7 +105,8 @@ public final class DbException extends RuntimeException {
 
   /// Wraps an unanticipated exception as `UNEXPECTED`, keeping the cause for the log.
   public static DbException unexpected(String message, Throwable cause) {
-    return new DbException(ErrorCode.UNEXPECTED, message, ErrorType.SYSTEM, false, cause, null);
+    return new DbException(
+        ErrorCode.UNEXPECTED, message, ErrorType.SYSTEM, false, cause, null, null);
   }
 
   /// Returns a copy whose message is prefixed with `context` and a colon.
@@ -112,33 +117,50 @@ public final class DbException extends RuntimeException {
         type,
         retriable,
         this,
-        objectKey);
+        objectKey,
+        reason);
   }
 
   /// Returns a copy with this cause.
   public DbException causedBy(Throwable cause) {
-    return new DbException(code, String.valueOf(getMessage()), type, retriable, cause, objectKey);
+    return new DbException(
+        code, String.valueOf(getMessage()), type, retriable, cause, objectKey, reason);
   }
 
   /// Returns a copy that is retriable regardless of its code, unless it is an input error.
   public DbException asRetriable() {
-    return new DbException(code, String.valueOf(getMessage()), type, true, getCause(), objectKey);
+    return new DbException(
+        code, String.valueOf(getMessage()), type, true, getCause(), objectKey, reason);
   }
 
   /// Returns a copy that is not retriable regardless of its code.
   public DbException asNonRetriable() {
-    return new DbException(code, String.valueOf(getMessage()), type, false, getCause(), objectKey);
+    return new DbException(
+        code, String.valueOf(getMessage()), type, false, getCause(), objectKey, reason);
   }
 
   /// Returns a copy that is an input error, and therefore not retriable.
   public DbException asInput() {
     return new DbException(
-        code, String.valueOf(getMessage()), ErrorType.INPUT, false, getCause(), objectKey);
+        code, String.valueOf(getMessage()), ErrorType.INPUT, false, getCause(), objectKey, reason);
   }
 
   /// Returns a copy that [blames][#objectKey] the object `key`.
   public DbException withObjectKey(String key) {
-    return new DbException(code, String.valueOf(getMessage()), type, retriable, getCause(), key);
+    return new DbException(
+        code, String.valueOf(getMessage()), type, retriable, getCause(), key, reason);
+  }
+
+  /// Returns a copy with this reason. Other copies keep it, but an error that has this one only as
+  /// its cause does not.
+  public DbException withReason(ErrorReason newReason) {
+    return new DbException(
+        code, String.valueOf(getMessage()), type, retriable, getCause(), objectKey, newReason);
+  }
+
+  /// Returns which of the meanings of the [#code] applies, or null if none is singled out.
+  public @Nullable ErrorReason reason() {
+    return reason;
   }
 
   /// Returns the key of the stored object that this error or its cause blames, or null. The [#code]

@@ -102,7 +102,9 @@ final class CheckpointChain implements WatchListener, AutoCloseable {
 
   /// Returns the number in a marker, or 0 if there is none.
   static long numberOf(Optional<KeyValue> marker) {
-    return marker.map(entry -> WireJson.read(entry.value(), Long.class)).orElse(0L);
+    return marker
+        .map(entry -> StoreCheck.decode(() -> WireJson.read(entry.value(), Long.class)))
+        .orElse(0L);
   }
 
   /// Continues after the marker. Fails with DATA_INTEGRITY if the object store has a later

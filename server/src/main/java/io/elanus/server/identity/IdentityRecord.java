@@ -30,7 +30,7 @@ record IdentityRecord(long id, long generation, long confirmed, boolean keepsOrp
 
   /// Throws OPERATION_UNSUPPORTED if the entry predates [ClusterVersion#INITIAL].
   static IdentityRecord of(Optional<KeyValue> entry) {
-    return entry.isEmpty() ? NONE : decode(entry.get().value());
+    return entry.isEmpty() ? NONE : StoreCheck.decode(() -> decode(entry.get().value()));
   }
 
   /// Like [#of], for the value of the entry.

@@ -2,6 +2,7 @@ package io.elanus.server.identity;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorReason;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
@@ -157,7 +158,7 @@ final class MetadataCheckpointer implements AutoCloseable {
 
   private void onFailure(DbException error) {
     endChain();
-    if (error.code() == ErrorCode.DATA_INTEGRITY) {
+    if (error.reason() == ErrorReason.STORE_MISMATCH) {
       stop(error);
       onMismatch.accept(error);
       return;

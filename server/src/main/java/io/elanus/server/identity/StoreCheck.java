@@ -2,6 +2,7 @@ package io.elanus.server.identity;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorReason;
 import io.elanus.base.id.StoreIdentity;
 import io.elanus.base.loop.Futures;
 import io.elanus.engine.log.WalIdentity;
@@ -103,8 +104,19 @@ public final class StoreCheck {
 
   static DbException olderThanCheckpoint() {
     return DbException.withExactMessage(
-        ErrorCode.DATA_INTEGRITY,
-        "the metadata is older than its checkpoint in the object store. Nothing was deleted. Check etcd.endpoints and etcd.rootPath, or stop all processes and run 'elanus recover'; see docs/guides/recovery.md");
+            ErrorCode.DATA_INTEGRITY,
+            "the metadata is older than its checkpoint in the object store. Nothing was deleted. Check etcd.endpoints and etcd.rootPath, or stop all processes and run 'elanus recover'; see docs/guides/recovery.md")
+        .withReason(ErrorReason.STORE_MISMATCH);
+  }
+
+  /// Decodes a metadata entry by which the stores are compared. A corrupt one counts as a mismatch,
+  /// as the corrupt identity of a data store does.
+  static <T> T decode(Supplier<T> decoder) {
+    try {
+      return decoder.get();
+    } catch (DbException e) {
+      throw e.code() == ErrorCode.DATA_INTEGRITY ? e.withReason(ErrorReason.STORE_MISMATCH) : e;
+    }
   }
 
   /// Returns the data store whose identity is missing or corrupt, provided that the other one
@@ -231,12 +243,13 @@ public final class StoreCheck {
                 + " mq.type, kafka.brokerList and msgChannel.chanNamePrefix.cluster, or bring back the"
                 + " store's latest state. If etcd is lost or outdated, 'elanus recover' restores it from the bucket";
     throw DbException.withExactMessage(
-        ErrorCode.DATA_INTEGRITY,
-        result.mismatch()
-            + ". Nothing was deleted. "
-            + remedy
-            + ". If that is impossible, copy the stores and start once with"
-            + " --set elanus.storage.forceStart=true, which gives up the data that the metadata"
-            + " does not describe; see docs/guides/recovery.md");
+            ErrorCode.DATA_INTEGRITY,
+            result.mismatch()
+                + ". Nothing was deleted. "
+                + remedy
+                + ". If that is impossible, copy the stores and start once with"
+                + " --set elanus.storage.forceStart=true, which gives up the data that the metadata"
+                + " does not describe; see docs/guides/recovery.md")
+        .withReason(ErrorReason.STORE_MISMATCH);
   }
 }

@@ -3,6 +3,7 @@ package io.elanus.server.identity;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorReason;
 import io.elanus.base.error.FaultHandler;
 import io.elanus.base.id.StoreIdentity;
 import io.elanus.base.loop.Futures;
@@ -239,8 +240,9 @@ public final class StoreGuard implements MetadataGuard {
         && !objects.equals(StoreIdentity.CORRUPT)
         && objects.id() != result.record().id()) {
       throw DbException.withExactMessage(
-          ErrorCode.DATA_INTEGRITY,
-          "the object store and the metadata belong to different deployments, and a forced start does not take over the objects of another; correct the settings or the directory, or force the start with an empty object store");
+              ErrorCode.DATA_INTEGRITY,
+              "the object store and the metadata belong to different deployments, and a forced start does not take over the objects of another; correct the settings or the directory, or force the start with an empty object store")
+          .withReason(ErrorReason.STORE_MISMATCH);
     }
   }
 
@@ -387,7 +389,10 @@ public final class StoreGuard implements MetadataGuard {
             onRoundFailed(failure);
           }
           sawMismatch = failure != null && isMismatch(failure);
-          if (failure != null && (matched.isCompletedExceptionally() || checkpointer != null)) {
+          if (failure != null
+              && (matched.isCompletedExceptionally()
+                  || checkpointer != null
+                  || Futures.errorOf(failure).code() == ErrorCode.DATA_INTEGRITY)) {
             round.completeExceptionally(failure);
           } else {
             round.complete(null); // Even if a write failed: only deletions can free a full disk.
@@ -424,9 +429,11 @@ public final class StoreGuard implements MetadataGuard {
     return true;
   }
 
+  /// Damage to other data says nothing about whether the stores belong together, so it only fails
+  /// the round. A format that this process cannot read is as final as a mismatch.
   private static boolean isMismatch(Throwable failure) {
     return Futures.unwrap(failure) instanceof DbException error
-        && (error.code() == ErrorCode.DATA_INTEGRITY
+        && (error.reason() == ErrorReason.STORE_MISMATCH
             || error.code() == ErrorCode.OPERATION_UNSUPPORTED);
   }
 

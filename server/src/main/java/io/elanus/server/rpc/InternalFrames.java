@@ -4,6 +4,7 @@ import io.elanus.base.bytes.ByteReader;
 import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorReason;
 import io.elanus.base.error.ErrorType;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
@@ -53,7 +54,8 @@ import org.slf4j.LoggerFactory;
 /// step:    string name, i64 start, i64 duration (microseconds),
 ///          varint number of attributes, each: string key, u8 is number, i64 or string
 ///          u8 has failure, [string failure], varint number of steps, steps
-/// failure: u8 1, varint error code, u8 flags (1 input error, 2 retriable), string message
+/// failure: u8 1, varint error code, u8 flags (1 input error, 2 retriable, 4 object key, 8 reason),
+///          string message, [string object key], [string reason]
 /// ```
 final class InternalFrames {
   private static final Logger LOG = LoggerFactory.getLogger(InternalFrames.class);
@@ -71,6 +73,7 @@ final class InternalFrames {
   private static final int FLAG_INPUT_ERROR = 1;
   private static final int FLAG_RETRIABLE = 2;
   private static final int FLAG_OBJECT_KEY = 4;
+  private static final int FLAG_REASON = 8;
   private static final long NO_DEADLINE = -1;
 
   /// The gRPC header that asks for an explained success. Older nodes ignore it.
@@ -218,17 +221,25 @@ final class InternalFrames {
       LOG.atError().setCause(fault).log("internal call failed unexpectedly");
     }
     String key = error.objectKey();
+    ErrorReason reason = error.reason();
     int flags =
         (error.type() == ErrorType.INPUT ? FLAG_INPUT_ERROR : 0)
             | (error.isRetriable() ? FLAG_RETRIABLE : 0)
-            | (key != null ? FLAG_OBJECT_KEY : 0);
+            | (key != null ? FLAG_OBJECT_KEY : 0)
+            | (reason != null ? FLAG_REASON : 0);
     ByteWriter out =
         new ByteWriter(128)
             .u8(FAILURE)
             .varint(error.code().number())
             .u8(flags)
             .string(String.valueOf(error.getMessage()));
-    return ByteBuffer.wrap((key == null ? out : out.string(key)).toArray());
+    if (key != null) {
+      out.string(key);
+    }
+    if (reason != null) {
+      out.string(reason.name());
+    }
+    return ByteBuffer.wrap(out.toArray());
   }
 
   /// Returns the body of a success frame, or throws the error of a failure frame.
@@ -258,10 +269,23 @@ final class InternalFrames {
     if ((flags & FLAG_OBJECT_KEY) != 0) {
       failure = failure.withObjectKey(in.string());
     }
+    if ((flags & FLAG_REASON) != 0) {
+      failure = withReason(failure, in.string());
+    }
     if ((flags & FLAG_INPUT_ERROR) != 0) {
       throw failure.asInput();
     }
     throw (flags & FLAG_RETRIABLE) != 0 ? failure.asRetriable() : failure.asNonRetriable();
+  }
+
+  /// Ignores an unknown reason, because the code and the message remain valid without it.
+  private static DbException withReason(DbException failure, String name) {
+    for (ErrorReason reason : ErrorReason.values()) {
+      if (reason.name().equals(name)) {
+        return failure.withReason(reason);
+      }
+    }
+    return failure;
   }
 
   private static ErrorCode errorCodeOf(int number) {

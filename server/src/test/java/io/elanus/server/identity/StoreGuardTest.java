@@ -7,6 +7,7 @@ import io.elanus.base.column.SegmentStats;
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorReason;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.PartitionId;
@@ -45,7 +46,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntConsumer;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -285,6 +288,44 @@ final class StoreGuardTest {
 
     threads.await(guard.beforeDelete(), Duration.ofSeconds(5));
     assertThat(faults).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void otherDamageSuspendsDeletionsOnlyWhileItLasts(boolean isStandalone) {
+    standalone = isStandalone;
+    AtomicBoolean isDamaged = new AtomicBoolean();
+    // The marker is written last in a round, after the stores have been found to match.
+    IntConsumer marker =
+        _ -> {
+          if (isDamaged.get()) {
+            throw DbException.of(ErrorCode.DATA_INTEGRITY);
+          }
+        };
+    StoreGuard guard = guard(new StoreGuard.Stores(meta, wal, objects, standalone, marker));
+    threads.await(guard.start());
+
+    isDamaged.set(true);
+    CompletableFuture<Void> refused = guard.beforeDelete();
+    threads.advance(Duration.ofSeconds(10));
+    isDamaged.set(false);
+
+    assertThat(refused).isCompletedExceptionally();
+    assertThat(faults).isEmpty();
+    threads.await(guard.beforeDelete(), Duration.ofSeconds(5));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {IdentityRecord.KEY, CheckpointChain.MARKER_KEY})
+  void corruptEntryOfTheComparisonIsAMismatch(String key) {
+    start().close();
+    threads.pump();
+    put(key, "{");
+
+    guard(new StoreGuard.Stores(meta, wal, objects, standalone, _ -> {})).start();
+    threads.advance(Duration.ofSeconds(10));
+
+    assertThat(faults).extracting("reason").containsOnly(ErrorReason.STORE_MISMATCH);
   }
 
   @Test

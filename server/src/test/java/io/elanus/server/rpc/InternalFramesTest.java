@@ -14,6 +14,7 @@ import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorReason;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.DataType;
@@ -39,6 +40,7 @@ import java.util.Map;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the layout of frames, their memory accounting, and the rejection of corrupt ones.
@@ -202,6 +204,17 @@ class InternalFramesTest {
         assertThat(allocatedBytes() - before).as("damage at %d", at).isLessThan(16 << 20);
       }
     }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void failureKeepsItsReason(ErrorReason reason) {
+    DbException error = DbException.corruptObject("deltas/1", "bad").withReason(reason);
+    ByteBuffer frame = InternalFrames.writeFailure(error.inContext("a copy").asRetriable());
+
+    assertThatThrownBy(() -> InternalFrames.readResponse(frame))
+        .extracting("code", "reason", "objectKey", "retriable")
+        .containsExactly(ErrorCode.DATA_INTEGRITY, reason, "deltas/1", true);
   }
 
   @Test

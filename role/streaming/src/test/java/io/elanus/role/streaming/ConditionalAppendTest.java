@@ -7,6 +7,7 @@ import static io.elanus.role.streaming.StreamingFixtures.withWriteHeader;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorReason;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.time.HybridTs;
 import io.elanus.wire.message.WalMessage;
@@ -87,8 +88,9 @@ final class ConditionalAppendTest {
 
   private static void assertConflict(CompletableFuture<AppendResponse> response) {
     assertThat(response).isCompletedExceptionally();
-    assertThat(WireStatus.classify(response.exceptionNow()).code())
-        .isEqualTo(ErrorCode.INCONSISTENT_REQUERY);
+    assertThat(WireStatus.classify(response.exceptionNow()))
+        .extracting("code", "reason")
+        .containsExactly(ErrorCode.INCONSISTENT_REQUERY, ErrorReason.WRITE_CONFLICT);
   }
 
   /// Provokes a conflict, which locks `key` for the retry of `writer`.

@@ -32,7 +32,7 @@ public interface CatalogService {
   /// Executes a DDL request.
   ///
   /// @return completes once the change is applied and every proxy's cache is invalidated. Fails
-  ///   with the request's validation error, or with `COLLECTION_SCHEMA_MISMATCH`, without effect,
+  ///   with the request's validation error, or with the reason `NAME_REASSIGNED`, without effect,
   ///   if a name no longer resolves to the id that was authorized.
   CompletableFuture<DdlResponse> ddl(CallContext context, DdlRequest request);
 

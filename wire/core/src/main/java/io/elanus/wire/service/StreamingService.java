@@ -57,7 +57,7 @@ public interface StreamingService {
   /// | `CHANNEL_NOT_AVAILABLE` | this node does not own the channel; retriable |
   /// | `COLLECTION_NOT_FOUND` | the collection does not exist on this channel |
   /// | `COLLECTION_SCHEMA_MISMATCH` | an insert's schema version is not the channel's |
-  /// | `INCONSISTENT_REQUERY` | the [Precondition] does not hold |
+  /// | `INCONSISTENT_REQUERY` | the [Precondition] does not hold; the reason is `WRITE_CONFLICT` |
   /// | `TOO_MANY_REQUESTS` | the sequencer's queue is full |
   /// | `RATE_LIMIT` | backpressure |
   /// | `MEMORY_LIMIT_EXCEEDED` | the append exceeds the memory budget |

@@ -2,6 +2,7 @@ package io.elanus.role.coord.ddl;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorReason;
 import io.elanus.base.id.DatabaseId;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Scheduler;
@@ -189,7 +190,7 @@ final class DdlRunner {
     };
   }
 
-  /// Throws COLLECTION_SCHEMA_MISMATCH if a name no longer resolves to the id that the proxy
+  /// Throws [ErrorReason#NAME_REASSIGNED] if a name no longer resolves to the id that the proxy
   /// authorized. The names cannot move while the DDL's locks are held.
   void verifyBindings(Caller caller) {
     caller
@@ -197,8 +198,9 @@ final class DdlRunner {
         .forEach((name, id) -> {
           if (resolve(name) != id) {
             throw DbException.withMessagePrefix(
-                ErrorCode.COLLECTION_SCHEMA_MISMATCH,
-                "a name changed after the request was authorized");
+                    ErrorCode.COLLECTION_SCHEMA_MISMATCH,
+                    "a name changed after the request was authorized")
+                .withReason(ErrorReason.NAME_REASSIGNED);
           }
         });
   }

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorReason;
 import io.elanus.base.time.Deadline;
 import io.elanus.role.coord.fixture.CoordinatorFixture;
 import io.elanus.role.coord.fixture.CoordinatorFixture.Instance;
@@ -66,8 +67,8 @@ final class CallerDdlTest {
     CompletableFuture<DdlResponse> response = instance.coordinator.catalog().ddl(context, request);
     assertThat(response).isNotDone();
     assertThatThrownBy(() -> instance.threads.await(response, Duration.ofSeconds(10)))
-        .extracting("code")
-        .isEqualTo(ErrorCode.COLLECTION_SCHEMA_MISMATCH);
+        .extracting("code", "reason")
+        .containsExactly(ErrorCode.COLLECTION_SCHEMA_MISMATCH, ErrorReason.NAME_REASSIGNED);
     assertThat(earlier).allSatisfy(current -> assertThat(current).isCompleted());
   }
 

@@ -2,6 +2,7 @@ package io.elanus.role.proxy.access;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorReason;
 import io.elanus.base.loop.Futures;
 import io.elanus.role.proxy.api.DdlDescriptor;
 import io.elanus.wire.access.Caller;
@@ -50,8 +51,7 @@ public record DdlAuthorizer(
         .thenCompose(_ -> ddl.apply(context, request))
         .exceptionallyCompose(failure -> {
           DbException error = WireStatus.classify(failure);
-          // The coordinator reports a reassigned name with this code.
-          if (error.code() != ErrorCode.COLLECTION_SCHEMA_MISMATCH) {
+          if (error.reason() != ErrorReason.NAME_REASSIGNED) {
             throw error;
           }
           if (attempt == MAX_ATTEMPTS) {

@@ -2,6 +2,7 @@ package io.elanus.role.proxy.context;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorReason;
 import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
@@ -173,7 +174,7 @@ public final class RequestRetrier {
     return read.get()
         .exceptionallyCompose(failure -> {
           DbException error = WireStatus.classify(failure);
-          if (error.code() != ErrorCode.INCONSISTENT_REQUERY) {
+          if (error.reason() != ErrorReason.SNAPSHOT_EXPIRED) {
             return CompletableFuture.failedFuture(failure);
           }
           return attempts > 1

@@ -2,6 +2,7 @@ package io.elanus.role.proxy.read;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorReason;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
@@ -176,10 +177,11 @@ public final class ShardReader {
             // A time in the future was copied from a primary whose timestamps are ahead.
             if (now.isAfter(partition.createdTs())) {
               throw DbException.withMessageSuffix(
-                  ErrorCode.INCONSISTENT_REQUERY,
-                  "partition "
-                      + partition.name()
-                      + " was created after the iterator's snapshot; omit it, or start a new iterator at a later time");
+                      ErrorCode.INCONSISTENT_REQUERY,
+                      "partition "
+                          + partition.name()
+                          + " was created after the iterator's snapshot; omit it, or start a new iterator at a later time")
+                  .withReason(ErrorReason.SNAPSHOT_EXPIRED);
             }
           }
         });

@@ -3,6 +3,7 @@ package io.elanus.role.proxy.write;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorReason;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.expr.tree.ExprAnalysis;
@@ -106,8 +107,9 @@ public final class DeleteTask {
           }
           if (pass == MAX_PASSES) {
             throw DbException.withMessageSuffix(
-                ErrorCode.INCONSISTENT_REQUERY,
-                "deleted " + deleted + " rows, but others kept changing and may remain; retry");
+                    ErrorCode.INCONSISTENT_REQUERY,
+                    "deleted " + deleted + " rows, but others kept changing and may remain; retry")
+                .withReason(ErrorReason.WRITE_CONFLICT);
           }
           // Each pass is a new write; otherwise the channels would discard it as a retry.
           WalWriter.Write next = write.next();

@@ -1,6 +1,6 @@
 package io.elanus.role.proxy.write;
 
-import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorReason;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.memory.Reservation;
@@ -26,8 +26,8 @@ import java.util.function.Function;
 /// One request that writes rows based on what it read, linearizable per key (rule W-13).
 ///
 /// Appends are optimistic. If one of its keys was written after the read, the shard rejects the
-/// append with INCONSISTENT_REQUERY and locks the keys for a limited time (the *lease*), so that
-/// the retry succeeds.
+/// append with [ErrorReason#WRITE_CONFLICT] and locks the keys for a limited time (the *lease*), so
+/// that the retry succeeds.
 ///
 /// The first attempt prepares all shards together, so invalid input writes nothing. A shard that
 /// reports a conflict is then retried on its own: it never holds its lock while waiting for another
@@ -127,7 +127,7 @@ final class ReadModifyWrite {
 
   private CompletableFuture<Void> retryOnConflict(
       CachedCollection collection, VChannel shard, Step step, int attempt, Throwable failure) {
-    if (WireStatus.classify(failure).code() != ErrorCode.INCONSISTENT_REQUERY
+    if (WireStatus.classify(failure).reason() != ErrorReason.WRITE_CONFLICT
         || attempt == MAX_ATTEMPTS) {
       return CompletableFuture.failedFuture(failure);
     }

@@ -8,6 +8,7 @@ import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorReason;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.DatabaseId;
 import io.elanus.base.schema.CollectionSchema;
@@ -172,7 +173,9 @@ final class AuthorizationTest {
     public CompletableFuture<DdlResponse> ddl(CallContext context, DdlRequest request) {
       Long bound = context.caller().boundId(DB, "alias");
       if (bound != null && bound != Objects.requireNonNull(names.get("alias")).id().value()) {
-        return CompletableFuture.failedFuture(DbException.of(ErrorCode.COLLECTION_SCHEMA_MISMATCH));
+        return CompletableFuture.failedFuture(
+            DbException.of(ErrorCode.COLLECTION_SCHEMA_MISMATCH)
+                .withReason(ErrorReason.NAME_REASSIGNED));
       }
       ddls.add(context.caller().bindings());
       return CompletableFuture.completedFuture(new DdlResponse(HybridTs.ZERO));
@@ -263,7 +266,8 @@ final class AuthorizationTest {
   @Test
   void readAndItsRetryStayOnTheAuthorizedCollection() {
     afterLookup.add(() -> reassignName("alias", ungrantedCollection("hidden")));
-    cluster.readFailures.add(DbException.of(ErrorCode.INCONSISTENT_REQUERY));
+    cluster.readFailures.add(
+        DbException.of(ErrorCode.INCONSISTENT_REQUERY).withReason(ErrorReason.SNAPSHOT_EXPIRED));
     cluster.threads.await(query("alias"));
     assertThat(cluster.reads)
         .extracting(read -> read.scope().collectionId())

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorReason;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.api.QueryRequest;
@@ -31,7 +32,8 @@ class RequestPipelineTest {
   @Test
   void countsRetriedReadOnce() {
     // Reports a stale snapshot once, which makes the proxy repeat the read.
-    cluster.readFailures.add(DbException.of(ErrorCode.INCONSISTENT_REQUERY));
+    cluster.readFailures.add(
+        DbException.of(ErrorCode.INCONSISTENT_REQUERY).withReason(ErrorReason.SNAPSHOT_EXPIRED));
     QueryRequest request =
         new QueryRequest(
             new ReadTarget("default", "c", List.of(), "id > 0", Map.of(), List.of()),

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorReason;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.api.Consistency;
@@ -48,7 +49,10 @@ final class IteratorSnapshotTest {
   @Test
   void lostSnapshotIsNotRetriable() {
     cluster.readFailures.addAll(
-        Collections.nCopies(100, DbException.of(ErrorCode.INCONSISTENT_REQUERY)));
+        Collections.nCopies(
+            100,
+            DbException.of(ErrorCode.INCONSISTENT_REQUERY)
+                .withReason(ErrorReason.SNAPSHOT_EXPIRED)));
 
     assertThatThrownBy(() -> page(FakeCluster.FIRST_TS))
         .hasMessageContaining("inconsistent requery")

@@ -10,6 +10,7 @@ import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorReason;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.memory.MemoryBudget;
@@ -57,7 +58,11 @@ final class ReadModifyWriteTest {
 
   /// Makes one append fail. INCONSISTENT_REQUERY reports a write conflict.
   private void rejectNext(ErrorCode code) {
-    cluster.appendFailures.add(DbException.of(code));
+    DbException error = DbException.of(code);
+    cluster.appendFailures.add(
+        code == ErrorCode.INCONSISTENT_REQUERY
+            ? error.withReason(ErrorReason.WRITE_CONFLICT)
+            : error);
   }
 
   private WriteResponse upsert(long[] keys, Map<String, ArrayOp> ops, NamedColumn... more) {

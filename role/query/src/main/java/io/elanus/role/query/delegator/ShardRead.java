@@ -3,6 +3,7 @@ package io.elanus.role.query.delegator;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorReason;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
@@ -260,14 +261,12 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
         throw shard.unavailable(); // WAL consumption has not reached the view yet.
       }
       if (snapshotTs != null && !request.guarantee().iterating()) {
-        throw DbException.withMessageSuffix(
-            ErrorCode.INCONSISTENT_REQUERY,
+        throw snapshotExpired(
             History.tooOld(snapshotTs, current.readableFrom())
                 + "; it is older than a compaction or truncation");
       }
       if (snapshotTs != null) {
-        throw DbException.withMessageSuffix(
-            ErrorCode.INCONSISTENT_REQUERY,
+        throw snapshotExpired(
             "the read's timestamp "
                 + snapshotTs
                 + " is older than a compaction or truncation at "
@@ -294,10 +293,14 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     if (request.guarantee().iterating()
         && scope().partitions().isEmpty()
         && shard.partitionRemovedAt().isAfter(readTs)) {
-      throw DbException.withMessageSuffix(
-          ErrorCode.INCONSISTENT_REQUERY,
+      throw snapshotExpired(
           "a partition was released or dropped after the iterator's snapshot; start a new iterator, and name its partitions to read an earlier time");
     }
+  }
+
+  private static DbException snapshotExpired(String description) {
+    return DbException.withMessageSuffix(ErrorCode.INCONSISTENT_REQUERY, description)
+        .withReason(ErrorReason.SNAPSHOT_EXPIRED);
   }
 
   /// Returns the request's filter, extended to exclude expired rows.

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorReason;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.IndexId;
 import io.elanus.base.id.MessageId;
@@ -756,8 +757,8 @@ class DelegatorsTest {
     threads.pump();
     assertThatThrownBy(() -> threads.await(old))
         .hasMessageContaining("older than a compaction")
-        .extracting("code")
-        .isEqualTo(ErrorCode.INCONSISTENT_REQUERY);
+        .extracting("code", "reason")
+        .containsExactly(ErrorCode.INCONSISTENT_REQUERY, ErrorReason.SNAPSHOT_EXPIRED);
     assertThat(TestShard.rowsOf(threads.await(shard.query(shard.tail.lastTick()))))
         .containsExactly("11:1");
   }

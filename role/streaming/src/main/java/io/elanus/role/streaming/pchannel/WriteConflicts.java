@@ -2,6 +2,7 @@ package io.elanus.role.streaming.pchannel;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorReason;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.base.work.Shares;
@@ -136,8 +137,9 @@ final class WriteConflicts {
 
   private static DbException conflict(PendingAppend append) {
     return DbException.withMessageSuffix(
-        ErrorCode.INCONSISTENT_REQUERY,
-        "rows of " + append.vchannel() + " were modified concurrently");
+            ErrorCode.INCONSISTENT_REQUERY,
+            "rows of " + append.vchannel() + " were modified concurrently")
+        .withReason(ErrorReason.WRITE_CONFLICT);
   }
 
   /// Records an append that was just applied to `state`, and releases its lock. If its batch fails
