@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
 /// so that the caller can reserve memory first. They throw `DATA_INTEGRITY` for a corrupt frame.
 ///
 /// ```text
-/// request: u8      version (8)
+/// request: u8      version (9)
 ///          i32     CRC32C of the rest of the frame
 ///          string  request id
 ///          string  idempotency key
@@ -60,7 +60,7 @@ import org.slf4j.LoggerFactory;
 final class InternalFrames {
   private static final Logger LOG = LoggerFactory.getLogger(InternalFrames.class);
 
-  private static final int VERSION = 8;
+  private static final int VERSION = 9;
 
   private static final int CHECKSUM_END = 1 + Integer.BYTES;
   private static final int SUCCESS = 0;

@@ -111,9 +111,27 @@ final class SearchCodec {
     attachments.attach(Column.class, target.queries());
     out.i32(target.k()).varint(target.params().size());
     target.params().forEach((key, value) -> out.string(key).string(value));
+    write(target.options(), out);
 
     writeIds(search.outputs(), FieldId::value, out);
     out.string(search.outputLimit().operation()).i64(search.outputLimit().bytes());
+  }
+
+  private static void write(Search.InternalOptions options, ByteWriter out) {
+    Search.Slice slice = options.slice();
+    out.u8(options.exhaustive() ? 1 : 0).u8(slice == null ? 0 : 1);
+    if (slice != null) {
+      out.i32(slice.index()).i32(slice.count());
+    }
+    out.i32(options.pageSize()).i64(Double.doubleToLongBits(options.effort()));
+  }
+
+  private static Search.InternalOptions readOptions(ByteReader in) {
+    return new Search.InternalOptions(
+        in.u8() != 0,
+        in.u8() == 0 ? null : new Search.Slice(in.i32(), in.i32()),
+        in.i32(),
+        Double.longBitsToDouble(in.i64()));
   }
 
   private static Guarantee readGuarantee(ByteReader in) {
@@ -139,7 +157,8 @@ final class SearchCodec {
             MetricType.valueOf(in.string()),
             attachments.next(Column.class),
             in.i32(),
-            readParams(in)),
+            readParams(in),
+            readOptions(in)),
         readIds(in, FieldId::new),
         /* grouping= */ null,
         /* boosting= */ null,

@@ -67,7 +67,17 @@ class SearchCodecTest {
             new Guarantee(
                 new HybridTs(5), new HybridTs(6), /* iterating= */ false, /* latest= */ true),
             "f",
-            new Search.Target(new FieldId(7), MetricType.L2, queries, /* k= */ 8, Map.of("a", "b")),
+            new Search.Target(
+                new FieldId(7),
+                MetricType.L2,
+                queries,
+                /* k= */ 8,
+                Map.of("a", "b"),
+                new Search.InternalOptions(
+                    /* exhaustive= */ true,
+                    new Search.Slice(2, 3),
+                    /* pageSize= */ 4,
+                    /* effort= */ 2)),
             List.of(),
             /* grouping= */ null,
             /* boosting= */ null,
@@ -80,6 +90,7 @@ class SearchCodecTest {
         0500000000000000 01 0600000000000000 00 01
         0166
         0700000000000000 024c32 08000000 01 0161 0162
+        01 01 02000000 03000000 04000000 0000000000000040
         00
         0173 0900000000000000
         """;

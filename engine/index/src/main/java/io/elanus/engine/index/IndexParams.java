@@ -27,10 +27,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The parameters are listed in docs/reference/indexes.md.
 public final class IndexParams {
-  /// The highest factor by which a proxy corrects the effort. If a search needs that much, the
-  /// index says nothing about its hits, so it scans all rows.
-  private static final float MAX_CORRECTION = 64;
-
   private IndexParams() {}
 
   /// Checks that an index can be built on a field.
@@ -126,16 +122,9 @@ public final class IndexParams {
   /// Returns the [SearchParams#effort] for the recall target, which the proxy has validated.
   private static float parseEffort(Map<String, String> params) throws InvalidParamException {
     float recall = IndexParamParser.searchFloat(params, PropertyKeys.SEARCH_RECALL);
-    float factor = IndexParamParser.searchFloat(params, "elanus.search.effort");
-    if (!(recall > 0) && !(factor > 0)) {
-      return SearchParams.LITERAL;
-    }
-    if (factor >= MAX_CORRECTION) {
-      return Float.POSITIVE_INFINITY;
-    }
-    // The proxy of an earlier release sends a factor without the default target.
-    float effort = recall > 0 ? SearchParams.DEFAULT_MISS_RATE / Math.max(0, 1 - recall) : 1;
-    return factor > 0 ? effort * factor : effort;
+    return recall > 0
+        ? SearchParams.DEFAULT_MISS_RATE / Math.max(0, 1 - recall)
+        : SearchParams.LITERAL;
   }
 
   /// Returns the multiple of `k` neighbors to retrieve per vector of a MAX_SIM query, or 0 if it is

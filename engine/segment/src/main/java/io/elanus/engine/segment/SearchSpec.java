@@ -42,9 +42,10 @@ public final class SearchSpec {
   /// @param exhaustive whether approximate indexes are bypassed
   /// @param pageSize see [SearchParams#pageSize]
   /// @param minK see [#minK]
-  private record Limits(int k, boolean exhaustive, int pageSize, int minK) {
-    Limits(int k, boolean exhaustive, int pageSize) {
-      this(k, exhaustive, pageSize, /* minK= */ 0);
+  /// @param effortFactor see [SearchParams#withEffortFactor]
+  private record Limits(int k, boolean exhaustive, int pageSize, int minK, float effortFactor) {
+    Limits(int k, boolean exhaustive, int pageSize, float effortFactor) {
+      this(k, exhaustive, pageSize, /* minK= */ 0, effortFactor);
     }
   }
 
@@ -62,7 +63,7 @@ public final class SearchSpec {
         field,
         metric,
         queries,
-        new Limits(k, /* exhaustive= */ false, /* pageSize= */ 0),
+        new Limits(k, /* exhaustive= */ false, /* pageSize= */ 0, /* effortFactor= */ 1),
         params,
         DataType.FLOAT_VECTOR,
         null);
@@ -91,7 +92,7 @@ public final class SearchSpec {
         field,
         metric,
         queries,
-        new Limits(newK, limits.exhaustive, /* pageSize= */ 0),
+        new Limits(newK, limits.exhaustive, /* pageSize= */ 0, limits.effortFactor),
         params,
         elementType,
         elementFilter);
@@ -103,7 +104,8 @@ public final class SearchSpec {
   ///
   /// @param minK 0 to leave the codes unused
   public SearchSpec withKBetween(int minK, int maxK) {
-    Limits window = new Limits(maxK, limits.exhaustive, /* pageSize= */ 0, minK);
+    Limits window =
+        new Limits(maxK, limits.exhaustive, /* pageSize= */ 0, minK, limits.effortFactor);
     return new SearchSpec(field, metric, queries, window, params, elementType, elementFilter);
   }
 
@@ -114,13 +116,21 @@ public final class SearchSpec {
 
   /// Returns a copy for an offset page that consists of the last `pageSize` of the `k` hits.
   public SearchSpec withPageSize(int pageSize) {
-    Limits page = new Limits(limits.k, limits.exhaustive, pageSize);
+    Limits page = new Limits(limits.k, limits.exhaustive, pageSize, limits.effortFactor);
     return new SearchSpec(field, metric, queries, page, params, elementType, elementFilter);
+  }
+
+  /// Returns a copy whose effort is [corrected][SearchParams#withEffortFactor] by `factor`.
+  public SearchSpec withEffortFactor(float factor) {
+    Limits corrected =
+        new Limits(limits.k, limits.exhaustive, limits.pageSize, limits.minK, factor);
+    return new SearchSpec(field, metric, queries, corrected, params, elementType, elementFilter);
   }
 
   /// Returns a copy that bypasses approximate indexes and computes reproducible scores.
   public SearchSpec exhaustive() {
-    Limits exact = new Limits(limits.k, /* exhaustive= */ true, /* pageSize= */ 0);
+    Limits exact =
+        new Limits(limits.k, /* exhaustive= */ true, /* pageSize= */ 0, limits.effortFactor);
     return new SearchSpec(field, metric, queries, exact, params, elementType, elementFilter);
   }
 
@@ -230,7 +240,9 @@ public final class SearchSpec {
       }
     }
     SearchParams params =
-        IndexParams.parseSearch(type, metric, this.params).withPageSize(limits.pageSize);
+        IndexParams.parseSearch(type, metric, this.params)
+            .withPageSize(limits.pageSize)
+            .withEffortFactor(limits.effortFactor);
     if (limits.exhaustive) {
       params = params.withReproducibleScores();
     }

@@ -130,6 +130,23 @@ class SegmentSearchTest {
         /* strict= */ false);
   }
 
+  @Test
+  void effortFactorCorrectsOnlyASearchWithARecallTarget() {
+    SearchSpec literal = spec(10);
+    Map<String, String> target = Map.of("elanus.search.recall", "0.97");
+    SearchSpec aimed =
+        new SearchSpec(literal.field(), MetricType.L2, literal.queries(), 10, target);
+
+    assertThat(effortOf(literal.withEffortFactor(64))).isZero();
+    assertThat(effortOf(aimed.withEffortFactor(64))).isInfinite();
+    assertThat(effortOf(aimed.withEffortFactor(4).withK(20).withPageSize(5)))
+        .isEqualTo(4 * effortOf(aimed));
+  }
+
+  private static float effortOf(SearchSpec spec) {
+    return spec.paramsFor(IndexType.AUTOINDEX).effort();
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"HNSW", "HNSW_SQ", "IVF_FLAT", "IVF_SQ8"})
   void exhaustiveSearchMatchesScan(String type) {

@@ -145,22 +145,51 @@ public sealed interface ReadRequest {
     /// @param k the maximum number of hits per query
     /// @param params the index's search parameters, plus `radius` and `range_filter` for a range
     ///   search
+    /// @param options what the proxy has decided about the search
     public record Target(
-        FieldId field, MetricType metric, Column queries, int k, Map<String, String> params) {
-      /// A parameter whose presence forces an exact search regardless of the index.
-      public static final String EXHAUSTIVE = "elanus.exhaustive";
+        FieldId field,
+        MetricType metric,
+        Column queries,
+        int k,
+        Map<String, String> params,
+        InternalOptions options) {}
 
-      /// A parameter `i/n` that restricts the search to part `i` of `n` disjoint parts of the rows.
-      /// Such a search measures recall, so it tolerates a compaction after its read timestamp.
-      public static final String SLICE = "elanus.slice";
+    /// The options of a search that only the proxy sets. They are apart from [Target#params],
+    /// because that map has whatever the client sent.
+    ///
+    /// @param exhaustive whether the search is exact regardless of the index
+    /// @param slice null to search all rows. A search of a slice measures recall, so it tolerates a
+    ///   compaction after its read timestamp.
+    /// @param pageSize the limit of a search that has an offset, which [Target#k] includes; 0
+    ///   without an offset
+    /// @param effort a factor from 1/64 to 64 by which a dense index divides the miss rate that its
+    ///   recall target allows. At 64, it scans all rows.
+    public record InternalOptions(
+        boolean exhaustive, @Nullable Slice slice, int pageSize, double effort) {
+      /// A search of all rows as the index and the parameters determine it.
+      public static final InternalOptions DEFAULT =
+          new InternalOptions(
+              /* exhaustive= */ false, /* slice= */ null, /* pageSize= */ 0, /* effort= */ 1);
 
-      /// A parameter with the limit of a search that has an offset, which `k` includes.
-      public static final String PAGE_SIZE = "elanus.page_size";
+      public InternalOptions asExhaustive() {
+        return new InternalOptions(/* exhaustive= */ true, slice, pageSize, effort);
+      }
 
-      /// A parameter from 1/64 to 64 by which a dense index divides the miss rate that its recall
-      /// target allows; 1 if absent. At 64, it scans all rows.
-      public static final String EFFORT = "elanus.search.effort";
+      public InternalOptions withSlice(int index, int count) {
+        return new InternalOptions(exhaustive, new Slice(index, count), pageSize, effort);
+      }
+
+      public InternalOptions withPageSize(int newPageSize) {
+        return new InternalOptions(exhaustive, slice, newPageSize, effort);
+      }
+
+      public InternalOptions withEffort(double newEffort) {
+        return new InternalOptions(exhaustive, slice, pageSize, newEffort);
+      }
     }
+
+    /// Part `index`, counted from 0, of `count` disjoint parts of the rows.
+    public record Slice(int index, int count) {}
 
     public Search {
       outputs = List.copyOf(outputs);

@@ -38,6 +38,10 @@ public record SearchParams(
   /// The share of the hits that a search may miss at an effort of 1.
   public static final float DEFAULT_MISS_RATE = 0.03f;
 
+  /// The highest factor by which a proxy corrects the effort. If a search needs that much, the
+  /// index says nothing about its hits, so it scans all rows.
+  private static final float MAX_CORRECTION = 64;
+
   private static final int STABLE_PAGES = 20;
   private static final int MAX_SHARED_DEPTH = 1 << 16;
 
@@ -153,6 +157,14 @@ public record SearchParams(
         reproducible,
         pageSize,
         newEffort);
+  }
+
+  /// Returns a copy whose effort is multiplied by the proxy's correction. A search without a recall
+  /// target stays literal.
+  public SearchParams withEffortFactor(float factor) {
+    return hasTarget()
+        ? withEffort(factor >= MAX_CORRECTION ? Float.POSITIVE_INFINITY : effort * factor)
+        : this;
   }
 
   public boolean hasTarget() {

@@ -11,6 +11,7 @@ import io.elanus.base.schema.PropertyKeys;
 import io.elanus.role.proxy.plan.FilterPlan;
 import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadRequest.Search.InternalOptions;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -52,10 +53,12 @@ record SearchPlan(
       boolean iterating,
       String metric,
       Map<String, String> params,
+      InternalOptions internal,
       RecallTarget recall,
       ReadRequest.@Nullable Boosting boosting) {
     Options withBoosting(ReadRequest.@Nullable Boosting other) {
-      return new Options(partitions, ignoreGrowing, iterating, metric, params, recall, other);
+      return new Options(
+          partitions, ignoreGrowing, iterating, metric, params, internal, recall, other);
     }
   }
 
@@ -120,9 +123,7 @@ record SearchPlan(
   SearchPlan forExactSlice(int index, int count) {
     Map<String, String> params = new TreeMap<>(options.params);
     params.remove("drop_ratio_search");
-    params.put(ReadRequest.Search.Target.EXHAUSTIVE, "true");
-    params.put(ReadRequest.Search.Target.SLICE, index + "/" + count);
-    return forReranking().withParams(params);
+    return forReranking().with(params, options.internal.asExhaustive().withSlice(index, count));
   }
 
   /// Like [#forExactSlice] for all rows, but scans any clustered codes instead of the vectors. That
@@ -130,22 +131,18 @@ record SearchPlan(
   SearchPlan forFullScan() {
     Map<String, String> params = new TreeMap<>(options.params);
     params.remove("ef");
-    params.remove(ReadRequest.Search.Target.PAGE_SIZE);
-    params.remove(ReadRequest.Search.Target.EFFORT);
     params.put(PropertyKeys.SEARCH_RECALL, "1.0");
-    params.put(ReadRequest.Search.Target.SLICE, "0/1");
-    return forReranking().withParams(params);
+    return forReranking()
+        .with(params, InternalOptions.DEFAULT.withSlice(/* index= */ 0, /* count= */ 1));
   }
 
   /// Returns the factor by which the shards are to exceed their estimate of the necessary work.
   double effort() {
-    String text = options.params.get(ReadRequest.Search.Target.EFFORT);
-    return text == null ? 1 : Double.parseDouble(text);
+    return options.internal.effort();
   }
 
   SearchPlan withEffort(double effort) {
-    return withParam(
-        ReadRequest.Search.Target.EFFORT, effort == 1 ? null : Double.toString(effort));
+    return effort == effort() ? this : with(options.params, options.internal.withEffort(effort));
   }
 
   boolean calculatesRecall() {
@@ -167,10 +164,10 @@ record SearchPlan(
     }
     Map<String, String> params = new TreeMap<>(options.params);
     params.compute(key, (_, _) -> value);
-    return withParams(params);
+    return with(params, options.internal);
   }
 
-  private SearchPlan withParams(Map<String, String> params) {
+  private SearchPlan with(Map<String, String> params, InternalOptions internal) {
     return new SearchPlan(
         field,
         queries,
@@ -182,6 +179,7 @@ record SearchPlan(
             options.iterating,
             options.metric,
             params,
+            internal,
             options.recall,
             options.boosting),
         iterator,

@@ -115,9 +115,7 @@ public final class SearchPlanner {
     Map<String, String> searchParams = indexParams(params);
     double inherited = RecallTarget.inherited(collection, config.recall().target());
     RecallTarget recall = RecallTarget.resolve(params, searchParams, inherited);
-    if (window.offset() > 0 && grouping == null) {
-      searchParams.put(ReadRequest.Search.Target.PAGE_SIZE, Integer.toString(window.topK()));
-    }
+    int pageSize = window.offset() > 0 && grouping == null ? window.topK() : 0;
     return new SearchPlan(
             field,
             queries,
@@ -129,6 +127,7 @@ public final class SearchPlanner {
                 iterating,
                 RequestParams.getString(params, IndexParamKeys.METRIC_TYPE),
                 searchParams,
+                ReadRequest.Search.InternalOptions.DEFAULT.withPageSize(pageSize),
                 recall,
                 /* boosting= */ null),
             iterator,
@@ -152,10 +151,8 @@ public final class SearchPlanner {
     Map<String, String> searchParams =
         new TreeMap<>(paramsCache.parse(RequestParams.getString(params, "params")));
     UnsupportedOptionValidator.checkSearch(searchParams);
-    searchParams.remove(ReadRequest.Search.Target.SLICE);
     searchParams.remove(History.AS_OF);
     searchParams.remove(AsOf.TRAVEL_TIMESTAMP);
-    searchParams.remove(ReadRequest.Search.Target.PAGE_SIZE);
     if (!UnsupportedOptionValidator.asksForRecall(searchParams)) {
       searchParams.remove(UnsupportedOptionValidator.CALCULATE_RECALL);
     }

@@ -115,11 +115,11 @@ final class ShardSearcher {
       throw DbException.withExactMessage(ErrorCode.UNEXPECTED, "minhash does not support iterator")
           .asInput();
     }
+    ReadRequest.Search.InternalOptions options = plan.options().internal();
     if (plan.options().iterating()) {
       // Pages are delimited by score, so a row missed by an approximate search would never be
       // returned.
-      params = new TreeMap<>(params);
-      params.put(ReadRequest.Search.Target.EXHAUSTIVE, "true");
+      options = options.asExhaustive();
     }
     List<String> scoringKeys = SCORING_PARAMS.getOrDefault(metric, List.of());
     if (!scoringKeys.isEmpty()) {
@@ -133,7 +133,8 @@ final class ShardSearcher {
         metric,
         plan.queries(),
         plan.window().depth(),
-        iterator == null ? params : iterator.pageParams(params, metric, plan.window().depth()));
+        iterator == null ? params : iterator.pageParams(params, metric, plan.window().depth()),
+        options);
   }
 
   private static IndexMeta index(SearchPlan plan, CollectionRoute route) {

@@ -27,6 +27,7 @@ import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadRequest.Search.InternalOptions;
 import io.elanus.wire.service.ReadResponse;
 import io.elanus.wire.status.WireStatus;
 import java.nio.ByteBuffer;
@@ -144,11 +145,21 @@ class ReadTasksTest {
     assertThat(read.target().params())
         .containsExactly(
             Map.entry("ef", "64"),
-            Map.entry(ReadRequest.Search.Target.PAGE_SIZE, "10"),
             Map.entry("elanus.search.recall", "0.97"),
             Map.entry("radius", "\"3\""));
+    assertThat(read.target().options()).isEqualTo(InternalOptions.DEFAULT.withPageSize(10));
     assertThat(read.outputs()).containsExactly(FakeCluster.NUMBER_ID);
     assertThat(read.guarantee().readTs()).isEqualTo(new HybridTs(FakeCluster.FIRST_TS));
+  }
+
+  @Test
+  void clientCannotSetInternalOptions() {
+    String forged = "{\"elanus.exhaustive\":true,\"elanus.slice\":\"0/2\",\"elanus.page_size\":1}";
+
+    proxy.search(CONTEXT, search(params("params", forged))).join();
+
+    ReadRequest.Search read = (ReadRequest.Search) cluster.reads.get(0);
+    assertThat(read.target().options()).isEqualTo(InternalOptions.DEFAULT);
   }
 
   @Test

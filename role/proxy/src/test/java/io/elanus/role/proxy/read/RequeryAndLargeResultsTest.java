@@ -201,11 +201,7 @@ class RequeryAndLargeResultsTest {
 
     assertRows(page.fields().columns(), /* first= */ 0, ROWS);
     assertThat(cluster.reads)
-        .allMatch(read ->
-            ((ReadRequest.Search) read)
-                .target()
-                .params()
-                .containsKey(ReadRequest.Search.Target.EXHAUSTIVE));
+        .allMatch(read -> ((ReadRequest.Search) read).target().options().exhaustive());
   }
 
   @Test

@@ -19,6 +19,7 @@ import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadRequest.Search.Slice;
 import io.elanus.wire.service.ReadResponse;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,7 +38,7 @@ class RecallSamplerTest {
 
   private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
   private final ProxyNode node = cluster.node();
-  private final List<String> slices = new ArrayList<>();
+  private final List<Slice> slices = new ArrayList<>();
   private long scannedCandidates = 1;
   private long sliceDiskBytes;
   private Duration sliceTime = Duration.ZERO;
@@ -51,7 +52,7 @@ class RecallSamplerTest {
   }
 
   private ReadResponse respond(ReadRequest.Search search) {
-    String slice = search.target().params().get(ReadRequest.Search.Target.SLICE);
+    Slice slice = search.target().options().slice();
     if (search.grouping() != null) {
       // Only the search for the groups is approximate. Each row is a group.
       WorkCounts work = new WorkCounts(search.grouping().selectedGroups() == null ? 1 : 0, 4, 0);
@@ -69,7 +70,7 @@ class RecallSamplerTest {
     }
     cluster.threads.clock().advance(sliceTime);
     WorkCounts work = new WorkCounts(0, 4, sliceDiskBytes);
-    return slice.startsWith("0/") ? hits(search, work, 1, 4, 5) : hits(search, work, 2, 3, 4.5f, 7);
+    return slice.index() == 0 ? hits(search, work, 1, 4, 5) : hits(search, work, 2, 3, 4.5f, 7);
   }
 
   /// Returns the same hits for every query. A row's key is ten times its score.
@@ -125,7 +126,7 @@ class RecallSamplerTest {
 
     search(1);
 
-    assertThat(slices).containsExactly("0/2", "1/2");
+    assertThat(slices).containsExactly(new Slice(0, 2), new Slice(1, 2));
     assertThat(node.sampledRecalls().getFirst().recall()).isCloseTo(0.5, within(1e-6));
     assertThat(node.sampledRecalls().getFirst().queries()).isEqualTo(16);
   }

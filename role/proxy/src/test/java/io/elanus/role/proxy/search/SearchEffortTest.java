@@ -1,9 +1,6 @@
 package io.elanus.role.proxy.search;
 
 import static io.elanus.base.schema.PropertyKeys.SEARCH_RECALL;
-import static io.elanus.wire.service.ReadRequest.Search.Target.EFFORT;
-import static io.elanus.wire.service.ReadRequest.Search.Target.EXHAUSTIVE;
-import static io.elanus.wire.service.ReadRequest.Search.Target.SLICE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -30,6 +27,8 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadRequest.Search.InternalOptions;
+import io.elanus.wire.service.ReadRequest.Search.Slice;
 import io.elanus.wire.service.ReadResponse;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -70,7 +69,10 @@ class SearchEffortTest {
   private DoubleUnaryOperator bestLoss = _ -> 0;
   private Duration step = Duration.ofMillis(10);
   private int steps;
-  private final Set<Map<String, String>> references = new HashSet<>();
+  private final Set<Received> references = new HashSet<>();
+
+  /// The options that the shard has received.
+  private record Received(Map<String, String> params, InternalOptions options) {}
 
   SearchEffortTest() {
     cluster.indexType = "AUTOINDEX";
@@ -89,23 +91,24 @@ class SearchEffortTest {
 
   private ReadResponse respond(ReadRequest.Search search) {
     Map<String, String> params = search.target().params();
-    String slice = params.get(SLICE);
+    InternalOptions options = search.target().options();
+    Slice slice = options.slice();
     if (slice != null) {
-      references.add(params);
+      references.add(new Received(params, options));
       steps++;
       cluster.threads.clock().advance(step);
     }
     int[] counts = new int[search.target().queries().rows()];
-    Arrays.fill(counts, slice == null || slice.startsWith("0/") ? K : 0);
+    Arrays.fill(counts, slice == null || slice.index() == 0 ? K : 0);
     long[] keys = new long[counts.length * counts[0]];
     float[] scores = new float[keys.length];
     double allowed = 1 - Double.parseDouble(params.getOrDefault(SEARCH_RECALL, "0.97"));
     for (int hit = 0; hit < keys.length; ) {
       double hardness = search.target().queries().floatVectorAt(hit / K)[0];
-      double rate = 3 * hardness * allowed / gain.applyAsDouble(effort(params));
+      double rate = 3 * hardness * allowed / gain.applyAsDouble(options.effort());
       boolean misses = slice == null && random.nextInt(3) == 0;
       boolean losesBest =
-          slice == null && random.nextDouble() < bestLoss.applyAsDouble(effort(params));
+          slice == null && random.nextDouble() < bestLoss.applyAsDouble(options.effort());
       for (int rank = losesBest ? 1 : 0, end = hit + K; hit < end; rank++) {
         if (!misses || rank >= K || random.nextDouble() >= (rank == 0 ? rate / 4 : rate)) {
           keys[hit] = rank;
@@ -113,7 +116,7 @@ class SearchEffortTest {
         }
       }
     }
-    int scanned = effort(params) == 64 ? 0 : 1; // Like a graph that yields to an exact scan.
+    int scanned = options.effort() == 64 ? 0 : 1; // Like a graph that yields to an exact scan.
     ReadResponse.Cost cost = FakeCluster.cost(search);
     return new ReadResponse.Hits(
         counts,
@@ -122,10 +125,6 @@ class SearchEffortTest {
         new ColumnBatch(keys.length, Map.of()),
         rows,
         new ReadResponse.Cost(cost.readTs(), 0, cost.waited(), 0, new WorkCounts(scanned, 0, 0)));
-  }
-
-  private static double effort(Map<String, String> params) {
-    return Double.parseDouble(params.getOrDefault(EFFORT, "1"));
   }
 
   private SearchRequest request(double hardness, String filter, String... params) {
@@ -147,26 +146,25 @@ class SearchEffortTest {
     return CallContext.background("test").withCaller(new Caller(user, Operation.SEARCH, ""));
   }
 
-  /// Returns the parameters that the shard has received.
-  private Map<String, String> send(String user, SearchRequest request) {
+  private Received send(String user, SearchRequest request) {
     cluster.threads.await(node.clientApi().search(from(user), request));
     return received();
   }
 
-  private Map<String, String> received() {
+  private Received received() {
     cluster.threads.pump();
-    Map<String, String> params = ((ReadRequest.Search) cluster.reads.getFirst()).target().params();
+    ReadRequest.Search.Target target = ((ReadRequest.Search) cluster.reads.getFirst()).target();
     cluster.reads.clear();
-    return params;
+    return new Received(target.params(), target.options());
   }
 
   private Map<String, String> send(String... params) {
-    return send("a", request(EASY, "", params));
+    return send("a", request(EASY, "", params)).params();
   }
 
   /// Returns the effort of the search.
   private double search(String user, double hardness, String... params) {
-    return effort(send(user, request(hardness, "", params)));
+    return send(user, request(hardness, "", params)).options().effort();
   }
 
   private double hybridSearch(double hardness, String key, String value) {
@@ -175,7 +173,7 @@ class SearchEffortTest {
     var hybrid =
         new HybridSearchRequest(sub.target(), List.of(sub), rank, STRONG, FunctionScore.NONE);
     cluster.threads.await(node.clientApi().hybridSearch(from("a"), hybrid));
-    return effort(received());
+    return received().options().effort();
   }
 
   private void run(int minutes, IntConsumer searches) {
@@ -245,7 +243,8 @@ class SearchEffortTest {
         .hasMessageContaining("cannot be combined");
     assertThatThrownBy(() -> send(SEARCH_RECALL, "0.9", "params", "{'elanus.search.recall':1}"))
         .hasMessageContaining("differs");
-    for (String key : List.of("elanus.search.recal", "Elanus.Search.Recall", EFFORT)) {
+    for (String key :
+        List.of("elanus.search.recal", "Elanus.Search.Recall", "elanus.search.effort")) {
       assertThatThrownBy(() -> send(key, "0.9")).hasMessageContaining("unknown search parameter");
       assertThatThrownBy(() -> send("params", "{'" + key + "':0.9}")).hasMessageContaining(key);
     }
@@ -273,14 +272,15 @@ class SearchEffortTest {
     run(Duration.ofSeconds(10), _ -> search("a", 10, "params", "{'ef':10}"));
 
     assertThat(search("a", 10, "params", "{'ef':10}")).isGreaterThanOrEqualTo(8);
-    assertThat(references).allMatch(params -> params.containsKey(EXHAUSTIVE) == (dim < 32));
+    assertThat(references).allMatch(each -> each.options().exhaustive() == (dim < 32));
   }
 
   @Test
   void onlySamplesLiteralSearches() {
     configure(SEARCH_RECALL, "0");
 
-    run(5, _ -> assertThat(send("a", request(HOPELESS, ""))).isEmpty());
+    Received literal = new Received(Map.of(), InternalOptions.DEFAULT);
+    run(5, _ -> assertThat(send("a", request(HOPELESS, ""))).isEqualTo(literal));
 
     assertThat(status().recall()).isLessThan(0.9);
     assertThat(status().shortfall()).isZero();
@@ -319,7 +319,9 @@ class SearchEffortTest {
     run(10, i -> search("a", HARD, "params", i % 2 == 0 ? "{}" : "{'ef':10}"));
 
     assertThat(status().effort()).isGreaterThan(1);
-    assertThat(references).containsExactly(Map.of(SLICE, "0/1", SEARCH_RECALL, "1.0"));
+    assertThat(references)
+        .containsExactly(
+            new Received(Map.of(SEARCH_RECALL, "1.0"), InternalOptions.DEFAULT.withSlice(0, 1)));
   }
 
   @Test
@@ -438,7 +440,7 @@ class SearchEffortTest {
           assertThat(search("a", EASY)).isEqualTo(1);
         });
 
-    assertThat(effort(send("a", request(HOPELESS, "id > 1")))).isEqualTo(64);
+    assertThat(send("a", request(HOPELESS, "id > 1")).options().effort()).isEqualTo(64);
     assertThat(search("a", HOPELESS, SEARCH_RECALL, "0.99")).isEqualTo(64);
   }
 

@@ -279,7 +279,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
 
   private boolean toleratesCompaction() {
     return request instanceof ReadRequest.Search search
-        && search.target().params().containsKey(ReadRequest.Search.Target.SLICE);
+        && search.target().options().slice() != null;
   }
 
   /// Fails a read that a release of its partition has overtaken, and a collection-wide iterator

@@ -26,18 +26,13 @@ public record RowSlice(int index, int count) {
   /// Restricts `targets` to the slice that a search asks for, if any.
   public static List<SegmentTarget> restrict(
       ReadRequest.Search search, List<SegmentTarget> targets) {
-    String text = search.target().params().get(ReadRequest.Search.Target.SLICE);
-    if (text == null) {
+    ReadRequest.Search.Slice requested = search.target().options().slice();
+    if (requested == null) {
       return targets;
     }
-    int slash = text.indexOf('/');
-    RowSlice slice =
-        new RowSlice(
-            Integer.parseInt(text.substring(0, slash)),
-            Integer.parseInt(text.substring(slash + 1)));
+    RowSlice slice = new RowSlice(requested.index(), requested.count());
     FieldId field = search.target().field();
-    boolean scansCodes =
-        !search.target().params().containsKey(ReadRequest.Search.Target.EXHAUSTIVE);
+    boolean scansCodes = !search.target().options().exhaustive();
     for (SegmentTarget target : targets) {
       if (scansCodes ? lacksCodes(target, field) : slice.count > 1) {
         checkCached(target, field);

@@ -58,7 +58,7 @@ public final class SearchStrategy {
       Function<String, @Nullable SegmentFilter> filters,
       HitWindowCache windows) {
     // Windows rely on the codes of an index, and a measurement of its recall must not.
-    boolean measuresRecall = search.target().params().containsKey(ReadRequest.Search.Target.SLICE);
+    boolean measuresRecall = search.target().options().slice() != null;
     return new SearchStrategy(
         groups(search.grouping()),
         boosting(search.boosting(), filters),
@@ -72,14 +72,14 @@ public final class SearchStrategy {
     SearchSpec spec =
         new SearchSpec(
             target.field(), target.metric(), target.queries(), target.k(), target.params());
-    if (target.params().containsKey(ReadRequest.Search.Target.EXHAUSTIVE)) {
+    ReadRequest.Search.InternalOptions options = target.options();
+    if (options.exhaustive()) {
       spec = spec.exhaustive();
     }
-    String pageSize = target.params().get(ReadRequest.Search.Target.PAGE_SIZE);
-    if (pageSize != null && search.grouping() == null) {
-      spec = spec.withPageSize(Integer.parseInt(pageSize));
+    if (options.pageSize() > 0 && search.grouping() == null) {
+      spec = spec.withPageSize(options.pageSize());
     }
-    return spec;
+    return spec.withEffortFactor((float) options.effort());
   }
 
   private static @Nullable ScoreBooster boosting(

@@ -72,7 +72,12 @@ class OutputLimitTest {
         guarantee(),
         "",
         new ReadRequest.Search.Target(
-            TestShard.VECTOR, MetricType.L2, vectors.build(), k, Map.of()),
+            TestShard.VECTOR,
+            MetricType.L2,
+            vectors.build(),
+            k,
+            Map.of(),
+            ReadRequest.Search.InternalOptions.DEFAULT),
         List.of(),
         /* grouping= */ null,
         /* boosting= */ null,

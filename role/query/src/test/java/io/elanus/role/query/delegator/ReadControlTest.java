@@ -158,7 +158,12 @@ class ReadControlTest {
     }
     var target =
         new ReadRequest.Search.Target(
-            TestShard.VECTOR, MetricType.L2, vectors.build(), 16_384, Map.of());
+            TestShard.VECTOR,
+            MetricType.L2,
+            vectors.build(),
+            16_384,
+            Map.of(),
+            ReadRequest.Search.InternalOptions.DEFAULT);
 
     CompletableFuture<ReadResponse> response =
         shard.delegators.read(

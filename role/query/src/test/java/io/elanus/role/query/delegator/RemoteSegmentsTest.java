@@ -11,6 +11,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.trace.Span;
 import io.elanus.base.work.WorkCounts;
 import io.elanus.role.query.delegator.TestShard.Row;
 import io.elanus.role.query.load.QueryNode;
@@ -24,6 +25,7 @@ import io.elanus.wire.service.DelegatorService.ViewSegment;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadRequest.Search.InternalOptions;
 import io.elanus.wire.service.ReadResponse;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -188,9 +190,11 @@ class RemoteSegmentsTest {
 
     List<Object> keys = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
-      Map<String, String> params = Map.of(ReadRequest.Search.Target.SLICE, i + "/3");
+      InternalOptions slice = InternalOptions.DEFAULT.withSlice(i, 3);
       var hits =
-          (ReadResponse.Hits) threads.await(shard.search(shard.tail.lastTick(), 5000, params, 0f));
+          (ReadResponse.Hits)
+              threads.await(
+                  shard.search(Span.NONE, shard.tail.lastTick(), 5000, Map.of(), slice, 0f));
       IntStream.range(0, hits.keys().size()).forEach(hit -> keys.add(hits.keys().keyAt(hit)));
       assertThat(hits.keys().size()).isPositive();
     }

@@ -62,6 +62,7 @@ import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
 import io.elanus.wire.service.QueryNodeService.SegmentLoaded;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadRequest.Search.InternalOptions;
 import io.elanus.wire.service.ReadResponse;
 import io.elanus.wire.service.ServiceRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -495,6 +496,16 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
 
   CompletableFuture<ReadResponse> search(
       Span span, HybridTs guarantee, int k, Map<String, String> params, float... queries) {
+    return search(span, guarantee, k, params, InternalOptions.DEFAULT, queries);
+  }
+
+  CompletableFuture<ReadResponse> search(
+      Span span,
+      HybridTs guarantee,
+      int k,
+      Map<String, String> params,
+      InternalOptions options,
+      float... queries) {
     ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, DIM, queries.length);
     for (float query : queries) {
       vectors.addFloatVector(Arrays.copyOf(new float[] {query}, DIM), 0);
@@ -505,7 +516,8 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
             scope(),
             new ReadRequest.Guarantee(guarantee, /* readTs= */ null),
             "",
-            new ReadRequest.Search.Target(VECTOR, MetricType.L2, vectors.build(), k, params),
+            new ReadRequest.Search.Target(
+                VECTOR, MetricType.L2, vectors.build(), k, params, options),
             List.of(TAG),
             /* grouping= */ null,
             /* boosting= */ null,

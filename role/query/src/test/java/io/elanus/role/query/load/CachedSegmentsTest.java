@@ -262,7 +262,10 @@ class CachedSegmentsTest {
     evict(0);
     var search =
         QueryNodeFixture.searchOf(
-            VECTOR_FIELD_A, 0, Map.of(ReadRequest.Search.Target.SLICE, "0/2"));
+            VECTOR_FIELD_A,
+            0,
+            Map.of(),
+            ReadRequest.Search.InternalOptions.DEFAULT.withSlice(0, 2));
     var targets =
         List.of(new SegmentTarget(loaded.id(), loaded.segment(), ReadPoint.of(new HybridTs(9), 0)));
 

@@ -49,6 +49,7 @@ import io.elanus.wire.service.QueryNodeService.ReadSnapshot;
 import io.elanus.wire.service.QueryNodeService.SearchSegments;
 import io.elanus.wire.service.QueryNodeService.SegmentHits;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadRequest.Search.InternalOptions;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
 import java.util.Map;
@@ -206,17 +207,18 @@ final class QueryNodeFixture {
         new SearchSegments(
             segments,
             new ReadSnapshot(new HybridTs(9), HybridTs.ZERO, schema(), /* ttlMs= */ 0),
-            searchOf(field, x, Map.of("ef", "64"))));
+            searchOf(field, x, Map.of("ef", "64"), InternalOptions.DEFAULT)));
   }
 
-  static ReadRequest.Search searchOf(FieldId field, float x, Map<String, String> params) {
+  static ReadRequest.Search searchOf(
+      FieldId field, float x, Map<String, String> params, InternalOptions options) {
     ColumnBuilder query = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, 1);
     query.addFloatVector(new float[] {x, 0}, 0);
     return new ReadRequest.Search(
         new ReadRequest.Scope(VCHANNEL, COLLECTION, List.of(), /* ignoreGrowing= */ false),
         new ReadRequest.Guarantee(HybridTs.ZERO, /* readTs= */ null),
         "",
-        new ReadRequest.Search.Target(field, MetricType.L2, query.build(), 1, params),
+        new ReadRequest.Search.Target(field, MetricType.L2, query.build(), 1, params, options),
         List.of(),
         /* grouping= */ null,
         /* boosting= */ null,
