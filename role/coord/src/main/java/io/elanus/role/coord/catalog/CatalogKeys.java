@@ -4,7 +4,8 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.DatabaseId;
 import io.elanus.base.id.IndexId;
 
-/// The catalog's keys in the metadata store. Every value is a record encoded as JSON.
+/// The catalog's keys in the metadata store. Every value is a record encoded as JSON. Backups and
+/// replicas get only the kinds of record that `CatalogImage` reads.
 ///
 /// | key | value |
 /// | --- | --- |

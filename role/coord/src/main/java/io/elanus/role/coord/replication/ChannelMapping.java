@@ -93,7 +93,45 @@ public record ChannelMapping(List<PChannel> from, List<PChannel> to) {
           new Message.AlterCollection(
               map(alter.after()), alter.nameBefore(), alter.schemaChanged(), alter.index());
       case Message.CreateSnapshot create -> new Message.CreateSnapshot(map(create.snapshot()));
-      default -> body;
+      // A topology lists the channels of every cluster, so it is the same in all of them.
+      case Message.AlterReplicateConfig _ -> body;
+      // These name no channel. They are listed so that a new message does not compile unexamined.
+      case Message.TimeTick _,
+          Message.Delete _,
+          Message.BeginTxn _,
+          Message.CommitTxn _,
+          Message.RollbackTxn _,
+          Message.CreateSegment _,
+          Message.Flush _,
+          Message.ManualFlush _,
+          Message.DropCollection _,
+          Message.UndropCollection _,
+          Message.CreatePartition _,
+          Message.DropPartition _,
+          Message.TruncateCollection _,
+          Message.CreateIndex _,
+          Message.AlterIndex _,
+          Message.DropIndex _,
+          Message.AlterLoadConfig _,
+          Message.DropLoadConfig _,
+          Message.CreateDatabase _,
+          Message.AlterDatabase _,
+          Message.DropDatabase _,
+          Message.FlushAll _,
+          Message.SyncPoint _,
+          Message.AlterAlias _,
+          Message.DropAlias _,
+          Message.AlterAccess _,
+          Message.AlterResourceGroups _,
+          Message.DropResourceGroup _,
+          Message.Import _,
+          Message.DropSnapshot _,
+          Message.PinSnapshot _,
+          Message.AddFileResource _,
+          Message.RemoveFileResource _,
+          Message.EndImport _,
+          Message.CommitImport _ ->
+          body;
     };
   }
 
