@@ -62,9 +62,7 @@ final class RecoverCommand {
               backends.versionMarker());
       MetadataRecovery recovery = new MetadataRecovery(stores, node, threads, Main::printMessage);
       return recover(
-              recovery,
-              /* isConfirmed= */ rest.size() < args.size(),
-              node.frontend().server().forceStart())
+              recovery, /* isConfirmed= */ rest.size() < args.size(), node.server().forceStart())
           ? 0
           : 1;
     } catch (CompletionException e) {

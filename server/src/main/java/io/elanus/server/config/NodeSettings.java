@@ -31,46 +31,36 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// The configuration record of every component, bound from one set of settings.
-public record NodeSettings(Frontend frontend, Coord coord, Workers workers, MemoryConfig memory) {
+public record NodeSettings(
+    ServerConfig server,
+    PortConfig port,
+    TlsConfig tls,
+    AccessLogConfig accessLog,
+    ClusterConfig cluster,
+    BrowserConfig browsers,
+    InternalAuthConfig internalAuth,
+    ReplicationTlsConfig replicationTls,
+    ReplicationTargets replicationTargets,
+    ProxyConfig proxy,
+    CoordConfig coord,
+    DataCoordConfig dataCoord,
+    LoadConfig queryCoord,
+    ImportConfig importCoord,
+    ReplicationConfig replication,
+    StreamingConfig streamingNode,
+    QueryConfig queryNode,
+    LoadDefaults loadDefaults,
+    DataConfig dataNode,
+    MemoryConfig memory) {
 
-  /// Settings of the process, its ports and the proxy.
-  public record Frontend(
-      ServerConfig server,
-      PortConfig port,
-      TlsConfig tls,
-      AccessLogConfig accessLog,
-      ClusterConfig cluster,
-      Security security,
-      ProxyConfig proxy) {}
-
-  /// Settings that secure browser access, internal RPC and replication.
-  public record Security(
-      BrowserConfig browsers,
-      InternalAuthConfig internal,
-      ReplicationTlsConfig replication,
-      ReplicationTargets targets) {}
-
-  /// Settings of the coordinator.
-  public record Coord(
-      CoordConfig coord,
-      DataCoordConfig segments,
-      LoadConfig loads,
-      ImportConfig imports,
-      ReplicationConfig replication) {
-    /// Returns the settings of the coordinator's DataCoord, QueryCoord and ImportCoord.
-    public Coordinator.Options options() {
-      return new Coordinator.Options(segments, loads, imports, replication, Long.MAX_VALUE);
-    }
+  /// Returns the settings of the coordinator's DataCoord, QueryCoord and ImportCoord.
+  public Coordinator.Options coordinatorOptions() {
+    return new Coordinator.Options(dataCoord, queryCoord, importCoord, replication, Long.MAX_VALUE);
   }
 
-  /// Settings of the StreamingNode, QueryNode and DataNode.
-  public record Workers(
-      StreamingConfig streaming, QueryConfig query, LoadDefaults loads, DataConfig data) {
-    /// Creates the segment loader of this process's QueryNodes.
-    public SegmentLoader segmentLoader(
-        ObjectStore store, MemoryBudget memory, QueryMetrics metrics) {
-      return new SegmentLoader(store, loads, new LoadedDataMemory(memory, metrics));
-    }
+  /// Creates the segment loader of this process's QueryNodes.
+  public SegmentLoader segmentLoader(ObjectStore store, MemoryBudget budget, QueryMetrics metrics) {
+    return new SegmentLoader(store, loadDefaults, new LoadedDataMemory(budget, metrics));
   }
 
   /// Returns every setting, for detecting unknown keys and generating the settings reference.

@@ -198,7 +198,7 @@ public final class MetadataRecovery {
   }
 
   private StoreCheck checkOf(MetaStore store) {
-    String prefix = settings.coord().coord().channels().prefix();
+    String prefix = settings.coord().channels().prefix();
     return new StoreCheck(
         store,
         () -> stores.wal().identity(prefix),
@@ -268,7 +268,7 @@ public final class MetadataRecovery {
             meta.range(KeyRange.ALL)
                 .thenApply(stored -> {
                   IdentityRecord identity =
-                      checked.record().requireSupported(settings.frontend().cluster().maxVersion());
+                      checked.record().requireSupported(settings.cluster().maxVersion());
                   requireOwn(
                       IdentityRecord.of(
                           stored.entries().stream()
@@ -401,7 +401,7 @@ public final class MetadataRecovery {
   }
 
   private Map<PChannel, Long> raiseChannelTerms(long nowMs) {
-    CoordConfig.Channels channels = settings.coord().coord().channels();
+    CoordConfig.Channels channels = settings.coord().channels();
     Map<PChannel, Long> terms = new TreeMap<>();
     for (int i = 0; i < channels.count(); i++) {
       terms.put(PChannel.of(channels.prefix(), i), nowMs);

@@ -106,12 +106,11 @@ public final class StoreGuard implements MetadataGuard {
     this.rng = rng.split("store-identity");
     this.faults = faults;
     this.blocking = threads.blocking("store/identity");
-    this.wal = stores.wal().identity(settings.coord().coord().channels().prefix());
+    this.wal = stores.wal().identity(settings.coord().channels().prefix());
     this.check =
         new StoreCheck(stores.meta(), () -> wal, stores::objects, blocking, stores.standalone());
     this.version =
-        new StoredVersion(
-            stores.meta(), settings.frontend().cluster().maxVersion(), this::requestRound);
+        new StoredVersion(stores.meta(), settings.cluster().maxVersion(), this::requestRound);
     this.checkpointer =
         stores.standalone()
             ? null
@@ -143,7 +142,7 @@ public final class StoreGuard implements MetadataGuard {
 
   @Override
   public CompletableFuture<Void> start() {
-    boolean forced = settings.frontend().server().forceStart();
+    boolean forced = settings.server().forceStart();
     return stores
         .meta()
         .get(IdentityRecord.KEY)
@@ -186,7 +185,7 @@ public final class StoreGuard implements MetadataGuard {
   }
 
   private boolean releasesOrphans() {
-    return settings.coord().segments().gc().forceOrphanRemoval();
+    return settings.dataCoord().gc().forceOrphanRemoval();
   }
 
   /// Lets a failover proceed while one data store is slow or down. The process has compared both
@@ -224,7 +223,7 @@ public final class StoreGuard implements MetadataGuard {
           new Reconciliation(stores.meta(), stores.wal(), threads.clock(), isForeignWal);
       reconciled =
           CompletableFuture.runAsync(
-              () -> reconciliation.run(settings.coord().coord().channels()), blocking);
+              () -> reconciliation.run(settings.coord().channels()), blocking);
     } else {
       check.requireMatch(result);
     }

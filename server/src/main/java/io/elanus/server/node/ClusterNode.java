@@ -94,7 +94,7 @@ public final class ClusterNode extends ServerNode {
   }
 
   private void start(String stores, StorageOpener opener) throws StartupException {
-    ClusterConfig cluster = settings.frontend().cluster();
+    ClusterConfig cluster = settings.cluster();
     checkSettings(settings);
     InternalAuth auth = internalAuth();
     checkAddresses(cluster);
@@ -170,14 +170,14 @@ public final class ClusterNode extends ServerNode {
 
   /// Precedes the first write, so that unsupported stores stay as they are.
   private void checkFormats(StorageBackends storage) throws StartupException {
-    int maxVersion = settings.frontend().cluster().maxVersion();
+    int maxVersion = settings.cluster().maxVersion();
     // On a busy machine, a new JVM can take longer to connect than one request may last.
     CompletableFuture<Integer> read = FormatCheck.verifyVersion(storage.meta(), maxVersion);
     for (int attempt = 1; attempt < CONNECT_ATTEMPTS; attempt++) {
       read = read.exceptionallyCompose(_ -> FormatCheck.verifyVersion(storage.meta(), maxVersion));
     }
     int version = await(read, "the metadata store");
-    if (!settings.frontend().server().forceStart()) {
+    if (!settings.server().forceStart()) {
       await(FormatCheck.verifyHasIdentity(storage.meta()), "the metadata store");
     }
     if (version == ClusterVersion.INITIAL && roles.contains(Role.COORDINATOR)) {
@@ -196,11 +196,11 @@ public final class ClusterNode extends ServerNode {
   /// Refuses to join with a WAL or an object store that does not belong to the metadata, or with an
   /// object store that lacks a guarantee.
   private void checkStores(StorageBackends storage, NodeId id) throws StartupException {
-    if (roles.equals(List.of(Role.PROXY)) || settings.frontend().server().forceStart()) {
+    if (roles.equals(List.of(Role.PROXY)) || settings.server().forceStart()) {
       return;
     }
     boolean usesWal = roles.contains(Role.COORDINATOR) || roles.contains(Role.STREAMING_NODE);
-    String prefix = settings.coord().coord().channels().prefix();
+    String prefix = settings.coord().channels().prefix();
     // The roles have connected to the stores that they use, so any thread may obtain those.
     StoreCheck check =
         new StoreCheck(
@@ -221,12 +221,12 @@ public final class ClusterNode extends ServerNode {
   private void awaitWal(StorageBackends storage) throws StartupException {
     if (roles.contains(Role.STREAMING_NODE)) {
       await(storage.wal().checkReachable(Duration.ofSeconds(STARTUP_TIMEOUT_SECONDS)), "the WAL");
-      await(storage.wal().checkRetention(settings.coord().coord().channels().prefix()), "the WAL");
+      await(storage.wal().checkRetention(settings.coord().channels().prefix()), "the WAL");
     }
   }
 
   private void monitorDisks(StorageBackends storage, StorageMonitor monitor) {
-    int minFreeMb = settings.frontend().server().minFreeMb();
+    int minFreeMb = settings.server().minFreeMb();
     DiskBudget local =
         roles.equals(List.of(Role.PROXY)) ? new DiskBudget() : storage.objects().stagingDisk();
     storage
@@ -266,9 +266,8 @@ public final class ClusterNode extends ServerNode {
   ///
   /// @throws StartupException if a node with these settings could not start
   public static void checkSettings(NodeSettings settings) throws StartupException {
-    ClusterConfig cluster = settings.frontend().cluster();
-    if (!settings.frontend().security().internal().isEnabled()
-        && !internalListenAddress(cluster).isLoopback()) {
+    ClusterConfig cluster = settings.cluster();
+    if (!settings.internalAuth().isEnabled() && !internalListenAddress(cluster).isLoopback()) {
       throw new StartupException(
           "elanus.cluster.bind is "
               + cluster.bind()
@@ -289,7 +288,7 @@ public final class ClusterNode extends ServerNode {
 
   private InternalAuth internalAuth() throws StartupException {
     try {
-      return InternalAuth.load(settings.frontend().security().internal());
+      return InternalAuth.load(settings.internalAuth());
     } catch (IOException e) {
       throw new StartupException(String.valueOf(e.getMessage()), e);
     }
@@ -308,7 +307,7 @@ public final class ClusterNode extends ServerNode {
   private int openInternalPort(
       ClusterConfig cluster, InternalAuth auth, Map<Class<?>, Object> services)
       throws StartupException {
-    PortConfig clients = settings.frontend().port();
+    PortConfig clients = settings.port();
     PortConfig config =
         new PortConfig(
             cluster.bind(),
@@ -362,7 +361,7 @@ public final class ClusterNode extends ServerNode {
   /// requests, and hands the leadership, channels and segments over to other nodes. Blocks for at
   /// most `common.gracefulStopTimeout`.
   public void drain() {
-    ClusterConfig cluster = settings.frontend().cluster();
+    ClusterConfig cluster = settings.cluster();
     Drain drain = process().newDrain(cluster.gracefulStopTimeout());
     log.atInfo().log("draining");
     process().markStopping();

@@ -245,7 +245,7 @@ public final class ClusterProcess implements AutoCloseable {
   }
 
   private int maxVersion() {
-    return settings.frontend().cluster().maxVersion();
+    return settings.cluster().maxVersion();
   }
 
   private ObjectStore cachedObjects() {
@@ -318,14 +318,14 @@ public final class ClusterProcess implements AutoCloseable {
     QueryMetrics metrics = new QueryMetrics(host.metrics());
     queryMetrics = metrics;
     ObjectStore segments = roles.contains(Role.QUERY_NODE) ? cachedObjects() : storage.objects();
-    SegmentLoader loader = settings.workers().segmentLoader(segments, host.memory(), metrics);
+    SegmentLoader loader = settings.segmentLoader(segments, host.memory(), metrics);
     if (roles.contains(Role.QUERY_NODE)) {
       QueryNode node = register(new QueryNode(loader, threads, pool, filters, windows, metrics));
       serve(QueryNodeService.class, node);
       queryNode = node;
     }
     GrowingRowStore rows = new GrowingRowStore(host.memory());
-    QueryConfig config = settings.workers().query();
+    QueryConfig config = settings.queryNode();
     StreamingNode streaming =
         roles.contains(Role.STREAMING_NODE) ? createStreamingNode(rows) : null;
     Function<ServiceRegistry<QueryNodeService>, DelegatorDeps> deps =
@@ -395,7 +395,7 @@ public final class ClusterProcess implements AutoCloseable {
                     host.memory(),
                     quotaPeers(),
                     storage.hasSlowWal()),
-                settings.frontend().proxy()));
+                settings.proxy()));
     proxyCaches =
         (context, request) -> {
           mirror.invalidate(request);
@@ -434,7 +434,7 @@ public final class ClusterProcess implements AutoCloseable {
         leader.client(CatalogService.class),
         host.threads(),
         host.metrics(),
-        settings.frontend().proxy().access());
+        settings.proxy().access());
   }
 
   /// Returns the active or standby coordinator, or null without that role.

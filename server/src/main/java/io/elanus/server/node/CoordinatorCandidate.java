@@ -116,9 +116,9 @@ final class CoordinatorCandidate implements AutoCloseable {
                     nodes(Role.PROXY, ProxyCacheService.class)),
                 SessionGuard.guard(StreamingService.class, router, this::isElected),
                 this::isElected,
-                settings.coord().coord(),
+                settings.coord(),
                 host.peers()),
-            settings.coord().options().withMemoryBudget(host.memory()));
+            settings.coordinatorOptions().withMemoryBudget(host.memory()));
   }
 
   private <S> ServiceRegistry<S> nodes(Role role, Class<S> service) {

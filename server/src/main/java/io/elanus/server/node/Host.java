@@ -87,7 +87,7 @@ public record Host(
             new StreamingDeps.Storage(storage.wal(), storage.meta(), storage.objects()),
             coordinator,
             new StreamingDeps.Process(threads, rng, faults, metrics, growingRows),
-            settings.workers().streaming()));
+            settings.streamingNode()));
   }
 
   /// Creates the pool that the QueryNodes and the delegators share.
@@ -105,8 +105,7 @@ public record Host(
   }
 
   InferenceRuntime newModels(NodeSettings settings, @Nullable SharedModels shared) {
-    return InferenceRuntime.create(
-        settings.frontend().proxy().models(), shared, memory, threads, embedders);
+    return InferenceRuntime.create(settings.proxy().models(), shared, memory, threads, embedders);
   }
 
   /// Creates a DataNode that uses `models` to compute the embeddings of imported rows.
@@ -114,7 +113,7 @@ public record Host(
     return new DataNode(
         threads,
         objects,
-        settings.workers().data(),
+        settings.dataNode(),
         models.embeddings()::completeImported,
         memory,
         metrics);

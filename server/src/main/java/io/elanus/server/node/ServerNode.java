@@ -68,7 +68,7 @@ public abstract sealed class ServerNode implements AutoCloseable
 
   /// Returns the process-level settings, which include those of the management port.
   public ServerConfig config() {
-    return settings.frontend().server();
+    return settings.server();
   }
 
   /// Returns the management port, or -1 if it is disabled.

@@ -125,20 +125,18 @@ final class ServerRuntime implements AutoCloseable {
         new SteadyClock(
             SystemClock.INSTANCE,
             () -> SystemClock.uptimeMs().orElse(0),
-            SystemClock.uptimeMs().isPresent()
-                ? settings.frontend().server().stepProbation()
-                : Duration.ZERO);
+            SystemClock.uptimeMs().isPresent() ? settings.server().stepProbation() : Duration.ZERO);
     Gauge.builder("elanus_clock_step_seconds", clock, each -> each.aheadMs() / 1000.0)
         .description(
             "Size of a forward step of the system clock that the process does not follow yet")
         .register(metrics.registry());
-    PortConfig config = settings.frontend().port();
+    PortConfig config = settings.port();
     this.clients = new ListenAddress("client", config.bind(), config.port(), "--port", "--bind");
     this.management =
         new ListenAddress(
             "management",
-            settings.frontend().server().managementBind(),
-            settings.frontend().server().managementPort(),
+            settings.server().managementBind(),
+            settings.server().managementPort(),
             "--management-port",
             "--management-bind");
   }
@@ -147,7 +145,7 @@ final class ServerRuntime implements AutoCloseable {
   void checkAddresses(boolean withClients) throws StartupException {
     if (withClients) {
       clients.checkBindable();
-      tls = readCertificates(settings.frontend().tls());
+      tls = readCertificates(settings.tls());
     }
     if (management.port() < 0) {
       return;
@@ -161,8 +159,7 @@ final class ServerRuntime implements AutoCloseable {
     }
     management.checkBindable();
     managementTls =
-        readCertificates(
-            settings.frontend().tls().withMode(settings.frontend().server().managementTlsMode()));
+        readCertificates(settings.tls().withMode(settings.server().managementTlsMode()));
   }
 
   private static @Nullable TlsIdentity readCertificates(TlsConfig config) throws StartupException {
@@ -218,7 +215,7 @@ final class ServerRuntime implements AutoCloseable {
   EventLoops loops() {
     EventLoops running = loops;
     if (running == null) {
-      int count = settings.frontend().port().netThreads();
+      int count = settings.port().netThreads();
       running =
           register(
               new EventLoops(
@@ -236,12 +233,12 @@ final class ServerRuntime implements AutoCloseable {
 
   /// Returns the services for the roles, which report their failures to `faults`.
   Host host(FaultHandler faults) {
-    NodeSettings.Security security = settings.frontend().security();
     ReplicationConnector peers =
-        security
-            .targets()
+        settings
+            .replicationTargets()
             .restrict(
-                new GrpcReplicationConnector(loops(), threads().clock(), security.replication()));
+                new GrpcReplicationConnector(
+                    loops(), threads().clock(), settings.replicationTls()));
     return new Host(
         threads(), rng, faults, metrics(), tracer, memory, peers, UnaryOperator.identity());
   }
@@ -259,7 +256,7 @@ final class ServerRuntime implements AutoCloseable {
   }
 
   private AccessLog accessLog() throws StartupException {
-    AccessLogConfig config = settings.frontend().accessLog();
+    AccessLogConfig config = settings.accessLog();
     if (!config.output().enabled()) {
       return AccessLog.DISABLED;
     }
@@ -287,7 +284,7 @@ final class ServerRuntime implements AutoCloseable {
       NodeStatus status,
       Supplier<CompletableFuture<List<NodeReport>>> reports)
       throws StartupException {
-    PortConfig config = settings.frontend().port();
+    PortConfig config = settings.port();
     EventLoops network = loops();
     FairPool largeRequests =
         register(
@@ -318,7 +315,7 @@ final class ServerRuntime implements AutoCloseable {
             threads().clock(),
             largeRequestExecutors,
             accessLog,
-            settings.frontend().proxy().rest().int64AsNumber());
+            settings.proxy().rest().int64AsNumber());
     rest = restHandler;
     watchForRenewal("client", tls);
     try {
@@ -331,7 +328,7 @@ final class ServerRuntime implements AutoCloseable {
                   services,
                   browserGuard(clients, restHandler),
                   admission(largeRequestExecutors),
-                  settings.frontend().proxy().timing().defaultTimeout()));
+                  settings.proxy().timing().defaultTimeout()));
       port = server.port();
       clientPort = server;
     } catch (IOException e) {
@@ -344,7 +341,7 @@ final class ServerRuntime implements AutoCloseable {
     return ServerInterceptors.interceptForward(
         service,
         new CallContextInterceptor(
-            threads().clock(), rng, tracer, settings.frontend().proxy().timing().defaultTimeout()),
+            threads().clock(), rng, tracer, settings.proxy().timing().defaultTimeout()),
         new AccessLogInterceptor(accessLog, threads().clock()),
         new AuthenticationInterceptor(proxy.authenticator()),
         new CallerInterceptor(proxy));
@@ -386,7 +383,7 @@ final class ServerRuntime implements AutoCloseable {
                 new Console(authenticator, consoleData(), BuildVersion.PRODUCT, blocking, pages))
             .acceptingOwnOrigin();
     watchForRenewal("management", managementTls);
-    ReplicationTlsConfig peers = settings.frontend().security().replication();
+    ReplicationTlsConfig peers = settings.replicationTls();
     certificates().read("replication", peers.certificate(), peers.authorities());
     HttpPort.Tls secured =
         managementTls == null
@@ -415,8 +412,8 @@ final class ServerRuntime implements AutoCloseable {
       return new Console.Data.Unavailable(
           "This process serves no clients. Open the console of a proxy.");
     }
-    int tlsMode = settings.frontend().tls().mode();
-    if (settings.frontend().server().managementTlsMode() < tlsMode) {
+    int tlsMode = settings.tls().mode();
+    if (settings.server().managementTlsMode() < tlsMode) {
       return new Console.Data.Unavailable(
           "The management port is less protected than the client port, so it serves no data. Set elanus.management.tlsMode to "
               + tlsMode
@@ -430,8 +427,7 @@ final class ServerRuntime implements AutoCloseable {
 
   private BrowserGuard browserGuard(ListenAddress address, HttpHandler handler)
       throws StartupException {
-    return new BrowserGuard(
-        settings.frontend().security().browsers(), address.host(), address.isLoopback(), handler);
+    return new BrowserGuard(settings.browsers(), address.host(), address.isLoopback(), handler);
   }
 
   /// Logs a component's unexpected failure and marks the process as unhealthy.
@@ -460,7 +456,7 @@ final class ServerRuntime implements AutoCloseable {
 
   /// Returns the address that the client port listens on.
   String address() {
-    return settings.frontend().port().bind();
+    return settings.port().bind();
   }
 
   /// Returns the URI for clients, such as `http://127.0.0.1:19530`.

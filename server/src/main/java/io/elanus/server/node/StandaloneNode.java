@@ -155,7 +155,7 @@ public final class StandaloneNode extends ServerNode {
   }
 
   private OpenStorageBackends openStorage(DataDirectory directory) throws StartupException {
-    ServerConfig config = settings.frontend().server();
+    ServerConfig config = settings.server();
     DiskSpace space =
         runtime.register(
             new DiskSpace(
@@ -199,7 +199,7 @@ public final class StandaloneNode extends ServerNode {
 
   private List<NodeReport> withAdditionalQueryNodes(NodeReport server) {
     List<NodeReport> reports = new ArrayList<>(List.of(server));
-    for (int i = 1; i < settings.frontend().server().queryNodes(); i++) {
+    for (int i = 1; i < settings.server().queryNodes(); i++) {
       reports.add(
           new NodeReport(
               new NodeId(server.id().value() + i),

@@ -90,9 +90,9 @@ public final class StandaloneRoles implements AutoCloseable {
                     proxyRegistry),
                 wal,
                 Leadership.SOLE,
-                settings.coord().coord(),
+                settings.coord(),
                 host.peers()),
-            settings.coord().options().withMemoryBudget(host.memory()));
+            settings.coordinatorOptions().withMemoryBudget(host.memory()));
     // A standalone server owns its metadata exclusively, so being fenced indicates a bug.
     coordinator.lost().whenComplete((_, cause) -> host.faults().onFault("coord", cause));
     GrowingRowStore growingRows = new GrowingRowStore(host.memory());
@@ -103,9 +103,8 @@ public final class StandaloneRoles implements AutoCloseable {
     FilterCache filters = new FilterCache(growingRows.budget().requestCache());
     HitWindowCache windows = HitWindowCache.of(growingRows.budget());
     queryMetrics = new QueryMetrics(host.metrics());
-    SegmentLoader loader =
-        settings.workers().segmentLoader(storage.objects(), host.memory(), queryMetrics);
-    for (int i = 0; i < settings.frontend().server().queryNodes(); i++) {
+    SegmentLoader loader = settings.segmentLoader(storage.objects(), host.memory(), queryMetrics);
+    for (int i = 0; i < settings.server().queryNodes(); i++) {
       addQueryNode(
           new QueryNode(loader, threads, searchPool, filters, windows, queryMetrics),
           queryRegistry);
@@ -119,7 +118,7 @@ public final class StandaloneRoles implements AutoCloseable {
                 searchPool,
                 filters,
                 windows,
-                settings.workers().query(),
+                settings.queryNode(),
                 queryMetrics,
                 growingRows));
     delegatorRegistry.add(NODE, delegators);
@@ -173,7 +172,7 @@ public final class StandaloneRoles implements AutoCloseable {
             coordinator.replication()),
         new ProxyNode.Environment(
             host.threads(), host.rng(), host.metrics(), models, host.memory()),
-        settings.frontend().proxy());
+        settings.proxy());
   }
 
   private void addQueryNode(QueryNode node, LocalServiceRegistry<QueryNodeService> registry) {

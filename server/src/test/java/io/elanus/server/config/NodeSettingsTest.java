@@ -16,7 +16,7 @@ final class NodeSettingsTest {
   void defaultsAreValid() {
     NodeSettings settings = NodeSettings.bind(Settings.of(Map.of()));
 
-    assertThat(settings.frontend().port().port()).isEqualTo(19530);
+    assertThat(settings.port().port()).isEqualTo(19530);
   }
 
   /// Uses -2, because -1 is valid for some settings.
@@ -46,8 +46,8 @@ final class NodeSettingsTest {
                     "queryCoord.channelTaskTimeout", "60000",
                     "queryCoord.checkInterval", "1000")));
 
-    assertThat(settings.coord().loads().segmentTimeout()).isEqualTo(Duration.ofMinutes(2));
-    assertThat(settings.coord().loads().channelTimeout()).isEqualTo(Duration.ofMinutes(1));
-    assertThat(settings.coord().loads().checkInterval()).isEqualTo(Duration.ofSeconds(1));
+    assertThat(settings.queryCoord().segmentTimeout()).isEqualTo(Duration.ofMinutes(2));
+    assertThat(settings.queryCoord().channelTimeout()).isEqualTo(Duration.ofMinutes(1));
+    assertThat(settings.queryCoord().checkInterval()).isEqualTo(Duration.ofSeconds(1));
   }
 }

@@ -203,7 +203,7 @@ final class MetadataRecoveryTest {
     commit(guard, "test/added");
     guard.close();
     meta = snapshot;
-    String prefix = SETTINGS.coord().coord().channels().prefix();
+    String prefix = SETTINGS.coord().channels().prefix();
     StoreCheck check =
         new StoreCheck(
             snapshot,
@@ -348,7 +348,7 @@ final class MetadataRecoveryTest {
     WalBackend former = new ObjectWal(objects, meta, threads, new ObjectWalConfig(20));
     wal = former;
     start().close();
-    PChannel pchannel = PChannel.of(SETTINGS.coord().coord().channels().prefix(), 1);
+    PChannel pchannel = PChannel.of(SETTINGS.coord().channels().prefix(), 1);
     WalLog log = threads.await(former.open(pchannel, 1, WalOpenOptions.DEFAULT));
     MetaStore target = newMeta();
     wal = new ObjectWal(objects, target, threads, new ObjectWalConfig(20));
@@ -378,7 +378,7 @@ final class MetadataRecoveryTest {
     WalBackend former = new ObjectWal(objects, meta, threads, new ObjectWalConfig(20));
     wal = former;
     start().close();
-    PChannel pchannel = PChannel.of(SETTINGS.coord().coord().channels().prefix(), 1);
+    PChannel pchannel = PChannel.of(SETTINGS.coord().channels().prefix(), 1);
     MetadataRecovery recovery = recovery(newMeta());
     CompletableFuture<?> applied =
         recovery.apply(threads.await(recovery.plan(), PATIENCE).orElseThrow());
@@ -411,7 +411,7 @@ final class MetadataRecoveryTest {
   @ValueSource(strings = {"checking", "reading the ends"})
   void formerMetadataStaysUsableAfterAnInterruptedRecovery(String lastStep) {
     wal = new ObjectWal(objects, meta, threads, new ObjectWalConfig(20));
-    PChannel pchannel = PChannel.of(SETTINGS.coord().coord().channels().prefix(), 0);
+    PChannel pchannel = PChannel.of(SETTINGS.coord().channels().prefix(), 0);
     String assignment = ChannelAssignment.PREFIX + pchannel.name();
     threads.await(
         meta.txn(
@@ -478,7 +478,7 @@ final class MetadataRecoveryTest {
   void reportsALogThatCannotBeRead() {
     wal = new ObjectWal(objects, meta, threads, new ObjectWalConfig(20));
     start().close();
-    PChannel pchannel = PChannel.of(SETTINGS.coord().coord().channels().prefix(), 1);
+    PChannel pchannel = PChannel.of(SETTINGS.coord().channels().prefix(), 1);
     threads.await(wal.open(pchannel, 1, WalOpenOptions.DEFAULT));
     String manifest = objects.list("wal/" + pchannel.name() + "/manifests/").getFirst().key();
     objects.put(manifest, new byte[100]);

@@ -68,7 +68,7 @@ class DdlRaceIT {
       directory = DataDirectory.open(path);
       storage =
           OpenStorageBackends.embedded(
-              directory, threads, settings.frontend().server(), new StorageMonitor(threads));
+              directory, threads, settings.server(), new StorageMonitor(threads));
       Host host =
           new Host(
               threads,
