@@ -29,7 +29,7 @@ import java.util.zip.ZipOutputStream;
 /// Thread-safe.
 ///
 /// @param objects connects on first use, because a proxy needs the store for nothing else
-record BucketModels(Path directory, Supplier<ObjectStore> objects) implements SharedModels {
+public record BucketModels(Path directory, Supplier<ObjectStore> objects) implements SharedModels {
   private static final String PREFIX = "models/";
   private static final String SUFFIX = ".zip";
 

@@ -8,7 +8,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.util.function.ToDoubleFunction;
 
 /// Exports the statistics of a [BlockCache].
-final class CacheMetrics {
+public final class CacheMetrics {
   private static final String PREFIX = "elanus_cache_";
 
   private final BlockCache cache;
@@ -19,7 +19,7 @@ final class CacheMetrics {
     this.registry = registry;
   }
 
-  static void register(BlockCache cache, MeterRegistry registry) {
+  public static void register(BlockCache cache, MeterRegistry registry) {
     CacheMetrics metrics = new CacheMetrics(cache, registry);
     metrics.gauge("size_bytes", Stats::sizeBytes, "Disk space of the block cache");
     metrics.gauge("limit_bytes", Stats::limitBytes, "Current size limit of the block cache");

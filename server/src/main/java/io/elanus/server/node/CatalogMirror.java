@@ -53,7 +53,7 @@ import org.jspecify.annotations.Nullable;
 /// invalidated like them (rule R-11), and then fetches what it has lost, one collection at a time.
 ///
 /// Thread-safe.
-final class CatalogMirror {
+public final class CatalogMirror {
   private static final int MAX_COLLECTIONS = 4096;
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final Duration PAUSE = Duration.ofMillis(10);
@@ -101,7 +101,7 @@ final class CatalogMirror {
   /// Creates an empty mirror, which starts to fetch on `loop` after the first invalidation.
   ///
   /// @param clients returns the coordinator's client for a service interface
-  CatalogMirror(
+  public CatalogMirror(
       Function<Class<?>, Object> clients, ShardLocator locator, Threads threads, Loop loop) {
     this.catalog = (CatalogService) clients.apply(CatalogService.class);
     this.data = (DataCoordService) clients.apply(DataCoordService.class);
@@ -112,7 +112,7 @@ final class CatalogMirror {
   }
 
   /// Must precede the invalidation of the caches, which could otherwise refill from here.
-  synchronized void invalidate(InvalidateCache request) {
+  public synchronized void invalidate(InvalidateCache request) {
     version++;
     boolean isAll = request.equals(InvalidateCache.EVERYTHING);
     if (isAll || request.equals(InvalidateCache.ACCESS)) {
@@ -251,7 +251,7 @@ final class CatalogMirror {
   }
 
   /// Returns the coordinator's response to `request`, or null if it is not known.
-  synchronized @Nullable CompletableFuture<?> answer(Object request) {
+  public synchronized @Nullable CompletableFuture<?> answer(Object request) {
     Object known =
         switch (request) {
           case FindAccess _ -> access;

@@ -25,7 +25,7 @@ import java.util.function.BooleanSupplier;
 ///
 /// @param executor runs the requests that have waited
 /// @param maxWait the time after which a waiting request fails with `NODE_NOT_AVAILABLE`
-record ClientGate(
+public record ClientGate(
     SessionKeeper session,
     Failsafe failsafe,
     Threads threads,
@@ -42,7 +42,7 @@ record ClientGate(
               .split(" "));
 
   /// Wraps `api` and its authenticator, since credentials are cached too.
-  ProxyApi protect(ProxyApi api) {
+  public ProxyApi protect(ProxyApi api) {
     Authenticator authenticator =
         protect(Authenticator.class, api.authenticator(), failsafe::mayRead);
     InvocationHandler calls =

@@ -37,7 +37,8 @@ import java.util.stream.Collectors;
 /// management API.
 ///
 /// Thread-safe.
-record ClusterView(Coordinator coordinator, Clock clock) implements ManagementHandler.Cluster {
+public record ClusterView(Coordinator coordinator, Clock clock)
+    implements ManagementHandler.Cluster {
   /// Short, so that an unresponsive node does not delay the status of the others.
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
@@ -81,7 +82,7 @@ record ClusterView(Coordinator coordinator, Clock clock) implements ManagementHa
     return keys.stream().map(ClusterView::name).toList();
   }
 
-  static String name(ResourceKey key) {
+  public static String name(ResourceKey key) {
     return key.domain() + ":" + key.key();
   }
 

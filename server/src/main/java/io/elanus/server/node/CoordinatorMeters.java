@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 /// collection, so they are computed on a scrape, and at most once per second.
 ///
 /// Thread-safe: guarded by `this`.
-final class CoordinatorMeters {
+public final class CoordinatorMeters {
   private static final Logger log = LoggerFactory.getLogger(CoordinatorMeters.class);
   private static final Duration MIN_INTERVAL = Duration.ofSeconds(1);
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -49,7 +49,7 @@ final class CoordinatorMeters {
   @GuardedBy("this")
   private Deadline nextRefresh;
 
-  CoordinatorMeters(NodeStatus status, MeterRegistry registry, Clock clock) {
+  public CoordinatorMeters(NodeStatus status, MeterRegistry registry, Clock clock) {
     this.status = status;
     this.clock = clock;
     this.nextRefresh = Deadline.after(clock, Duration.ZERO);
@@ -78,7 +78,7 @@ final class CoordinatorMeters {
   }
 
   /// Blocks for at most two seconds. A coordinator that is too busy keeps its previous values.
-  synchronized void refresh() {
+  public synchronized void refresh() {
     Coordinator active = status.activeCoordinator();
     if (active == null) {
       all.forEach(gauge -> gauge.register(List.of()));

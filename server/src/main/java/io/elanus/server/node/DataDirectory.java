@@ -41,7 +41,7 @@ public final class DataDirectory implements AutoCloseable {
   public static final String BALLAST = "ballast.tmp";
 
   /// The default directory of installed models.
-  static final String MODELS = "models";
+  public static final String MODELS = "models";
 
   /// Files that a new volume or an interrupted first start can have before `FORMAT` is written.
   private static final List<String> OWN_FILES =

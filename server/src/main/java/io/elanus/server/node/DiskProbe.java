@@ -14,11 +14,11 @@ import java.nio.file.Path;
 ///
 /// @param name the value of the metrics' label `disk`
 /// @param minFreeMb the watermark, or 0 to derive it from the size of the disk
-record DiskProbe(String name, Path directory, DiskBudget budget, int minFreeMb) {
+public record DiskProbe(String name, Path directory, DiskBudget budget, int minFreeMb) {
   /// Adds the check `the <name> disk` to `monitor`.
-  void start(StorageMonitor monitor, MeterRegistry metrics) {
+  public void start(StorageMonitor monitor, MeterRegistry metrics) {
     directory.toFile().mkdirs(); // For the metrics. The probe reports a failure.
-    ProcessMeters.registerDisk(metrics, name, directory);
+    DiskSpace.registerMeters(metrics, name, directory);
     monitor.probe(monitor.add("the " + name + " disk"), this::run);
   }
 

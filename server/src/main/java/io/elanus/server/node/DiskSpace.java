@@ -2,6 +2,9 @@ package io.elanus.server.node;
 
 import io.elanus.base.fs.DiskBudget;
 import io.elanus.base.random.Rng;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -19,8 +22,8 @@ import org.slf4j.LoggerFactory;
 /// finds the disk full, and the rest for a start.
 ///
 /// Thread-safe. Methods block.
-final class DiskSpace implements AutoCloseable {
-  static final Duration INTERVAL = Duration.ofMillis(500);
+public final class DiskSpace implements AutoCloseable {
+  public static final Duration INTERVAL = Duration.ofMillis(500);
 
   private static final Logger log = LoggerFactory.getLogger(DiskSpace.class);
   private static final int MB = 1 << 20;
@@ -37,7 +40,7 @@ final class DiskSpace implements AutoCloseable {
   /// Makes room for opening the stores.
   ///
   /// @param minFreeMb the watermark, or 0 to derive it from the size of the disk
-  DiskSpace(DataDirectory directory, int minFreeMb, Rng rng) {
+  public DiskSpace(DataDirectory directory, int minFreeMb, Rng rng) {
     this.directory = directory;
     this.minFreeMb = minFreeMb;
     this.rng = rng;
@@ -45,7 +48,7 @@ final class DiskSpace implements AutoCloseable {
   }
 
   /// Updates `budget` from the fullest file system, since each store may be a mount of its own.
-  void measure(DiskBudget budget) {
+  public void measure(DiskBudget budget) {
     Stream.of(directory.meta(), directory.wal(), directory.objects())
         .map(path -> usageOf(path, minFreeMb))
         .flatMap(Optional::stream)
@@ -54,7 +57,7 @@ final class DiskSpace implements AutoCloseable {
   }
 
   /// Releases or restores the ballast of a running server.
-  void maintainBallast() {
+  public void maintainBallast() {
     usageOf(directory.root(), minFreeMb)
         .ifPresent(usage -> adjustBallast(MB, STARTUP_BYTES, usage.watermarkBytes()));
   }
@@ -109,5 +112,18 @@ final class DiskSpace implements AutoCloseable {
   @Override
   public void close() {
     adjustBallast(/* wantedBytes= */ 0, /* keptBytes= */ 0, /* growAboveBytes= */ 0);
+  }
+
+  /// Registers the size and the free space of the file system that contains `directory`.
+  public static void registerMeters(MeterRegistry registry, String disk, Path directory) {
+    File file = directory.toFile();
+    Gauge.builder("elanus_disk_size_bytes", file::getTotalSpace)
+        .tag("disk", disk)
+        .description("Size of the file system with the data, local or cache directory")
+        .register(registry);
+    Gauge.builder("elanus_disk_free_bytes", file::getUsableSpace)
+        .tag("disk", disk)
+        .description("Usable space of the file system with the data, local or cache directory")
+        .register(registry);
   }
 }

@@ -12,7 +12,7 @@ import java.util.List;
 /// `readiness` follows `/readyz`.
 ///
 /// Thread-safe: guarded by `this`.
-final class GrpcHealth implements AutoCloseable {
+public final class GrpcHealth implements AutoCloseable {
   private static final Duration UPDATE_INTERVAL = Duration.ofMillis(250);
 
   private final NodeStatus status;
@@ -20,7 +20,7 @@ final class GrpcHealth implements AutoCloseable {
   private final Timers.Cancellable timer;
   private boolean isTerminal;
 
-  GrpcHealth(NodeStatus status, Threads threads) {
+  public GrpcHealth(NodeStatus status, Threads threads) {
     this.status = status;
     update();
     this.timer =
@@ -32,7 +32,7 @@ final class GrpcHealth implements AutoCloseable {
                 this::update);
   }
 
-  ServerServiceDefinition service() {
+  public ServerServiceDefinition service() {
     return manager.getHealthService().bindService();
   }
 
@@ -49,7 +49,7 @@ final class GrpcHealth implements AutoCloseable {
   }
 
   /// Reports every service as not serving from now on.
-  synchronized void enterTerminalState() {
+  public synchronized void enterTerminalState() {
     isTerminal = true;
     manager.enterTerminalState();
   }

@@ -27,7 +27,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /// Asks every member of the cluster for its report. It works without a coordinator.
 ///
 /// Thread-safe.
-final class MemberSurvey {
+public final class MemberSurvey {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final int MAX_FAILURES = 3;
 
@@ -41,7 +41,7 @@ final class MemberSurvey {
   @GuardedBy("this")
   private CompletableFuture<List<NodeReport>> latest = CompletableFuture.completedFuture(List.of());
 
-  MemberSurvey(Membership members, FailureDetector detector, Clock clock) {
+  public MemberSurvey(Membership members, FailureDetector detector, Clock clock) {
     this.members = members;
     this.detector = detector;
     this.clock = clock;
@@ -50,7 +50,7 @@ final class MemberSurvey {
   /// Returns one report per member, in which a failure to respond is a problem, and one per process
   /// that is evicted or runs without a session. Concurrent callers share a survey, so that clients
   /// cannot multiply the traffic by the size of the cluster.
-  synchronized CompletableFuture<List<NodeReport>> run() {
+  public synchronized CompletableFuture<List<NodeReport>> run() {
     if (latest.isDone()) {
       CallContext context = new CallContext(Deadline.after(clock, TIMEOUT), "survey");
       Map<NodeId, CompletableFuture<Optional<NodeReport>>> reports = new TreeMap<>();

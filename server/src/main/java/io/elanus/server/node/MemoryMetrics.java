@@ -10,10 +10,10 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 
 /// Publishes the state of the memory budget.
-final class MemoryMetrics {
+public final class MemoryMetrics {
   private MemoryMetrics() {}
 
-  static void register(MemoryConfig config, MemoryBudget budget, MeterRegistry registry) {
+  public static void register(MemoryConfig config, MemoryBudget budget, MeterRegistry registry) {
     Gauge.builder("elanus_memory_budget_bytes", config::totalBytes).register(registry);
     registry.gauge("elanus_memory_mappings", budget.mappings(), MappingBudget::used);
     registry.gauge("elanus_memory_mappings_limit", budget.mappings(), MappingBudget::limit);

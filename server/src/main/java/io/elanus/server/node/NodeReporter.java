@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 ///
 /// @param address returns the `host:port` at which the process is reached
 /// @param blocking reads the operating system's figures
-record NodeReporter(
+public record NodeReporter(
     NodeStatus status, List<Role> roles, Supplier<String> address, Executor blocking, Clock clock)
     implements NodeService {
   @Override
@@ -76,6 +76,6 @@ record NodeReporter(
         jvm.availableProcessors(),
         100 * Math.max(0, system.getProcessCpuLoad()),
         system.getTotalMemorySize(),
-        Objects.requireNonNullElse(NodeStateCollector.residentBytes(), jvm.totalMemory()));
+        Objects.requireNonNullElse(ProcessMeters.residentBytes(), jvm.totalMemory()));
   }
 }

@@ -31,9 +31,6 @@ import io.elanus.wire.service.NodeService.NodeReport;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryCoordService.LoadStatus;
 import io.elanus.wire.status.WireStatus;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -46,7 +43,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 final class NodeStateCollector implements ManagementHandler.Sources {
-  private static final Path PROCESS_STATUS = Path.of("/proc/self/status");
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   /// The time to wait for StreamingNodes, after which row counts omit their unflushed rows.
@@ -224,21 +220,9 @@ final class NodeStateCollector implements ManagementHandler.Sources {
   private static Memory memory() {
     Runtime runtime = Runtime.getRuntime();
     return new Memory(
-        runtime.totalMemory() - runtime.freeMemory(), runtime.maxMemory(), residentBytes());
-  }
-
-  /// Returns the resident set size in bytes, parsed from a line such as `VmRSS: 123456 kB`.
-  static @Nullable Long residentBytes() {
-    try {
-      for (String line : Files.readAllLines(PROCESS_STATUS)) {
-        if (line.startsWith("VmRSS:")) {
-          return Long.parseLong(line.replaceAll("\\D", "")) << 10;
-        }
-      }
-    } catch (IOException e) {
-      return null; // Not Linux.
-    }
-    return null;
+        runtime.totalMemory() - runtime.freeMemory(),
+        runtime.maxMemory(),
+        ProcessMeters.residentBytes());
   }
 
   /// Returns empty if the collection was dropped concurrently.

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /// The changing state of a server, from which its health checks and reports are derived.
 ///
 /// Thread-safe. No method blocks.
-interface NodeStatus {
+public interface NodeStatus {
   /// Returns the current node id.
   NodeId id();
 

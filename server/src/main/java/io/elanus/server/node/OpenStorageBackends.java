@@ -43,7 +43,7 @@ public record OpenStorageBackends(
   }
 
   /// Opens the embedded backends in a data directory, and has `monitor` watch them.
-  static OpenStorageBackends embedded(
+  public static OpenStorageBackends embedded(
       DataDirectory directory, Threads threads, ServerConfig config, StorageMonitor monitor)
       throws StartupException {
     Health health = new Health(monitor.add("the metadata store"), monitor.add("the WAL"));
@@ -154,7 +154,7 @@ public record OpenStorageBackends(
   }
 
   /// Creates backends that keep their data in memory.
-  static OpenStorageBackends inMemory(Threads threads) {
+  public static OpenStorageBackends inMemory(Threads threads) {
     return new OpenStorageBackends(
         new MemoryMetaStore(threads.clock(), threads.timers()),
         new MemoryWal(),

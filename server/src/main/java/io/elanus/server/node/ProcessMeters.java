@@ -5,16 +5,20 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.BaseUnits;
-import java.io.File;
+import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /// Publishes the resources that the operating system accounts to the process.
-final class ProcessMeters {
+public final class ProcessMeters {
+  private static final Path PROCESS_STATUS = Path.of("/proc/self/status");
+
   private ProcessMeters() {}
 
   /// Registers CPU time and resident memory under the names that all Prometheus clients use.
-  static void register(MeterRegistry registry) {
+  public static void register(MeterRegistry registry) {
     FunctionCounter.builder(
             "process_cpu_seconds",
             ProcessMeters.class,
@@ -26,7 +30,7 @@ final class ProcessMeters {
     Gauge.builder(
             "process_resident_memory",
             () -> {
-              Long bytes = NodeStateCollector.residentBytes();
+              Long bytes = residentBytes();
               return bytes == null ? Double.NaN : bytes;
             })
         .baseUnit(BaseUnits.BYTES)
@@ -34,16 +38,17 @@ final class ProcessMeters {
         .register(registry);
   }
 
-  /// Registers the size and the free space of the file system that contains `directory`.
-  static void registerDisk(MeterRegistry registry, String disk, Path directory) {
-    File file = directory.toFile();
-    Gauge.builder("elanus_disk_size_bytes", file::getTotalSpace)
-        .tag("disk", disk)
-        .description("Size of the file system with the data, local or cache directory")
-        .register(registry);
-    Gauge.builder("elanus_disk_free_bytes", file::getUsableSpace)
-        .tag("disk", disk)
-        .description("Usable space of the file system with the data, local or cache directory")
-        .register(registry);
+  /// Returns the resident set size in bytes, parsed from a line such as `VmRSS: 123456 kB`.
+  public static @Nullable Long residentBytes() {
+    try {
+      for (String line : Files.readAllLines(PROCESS_STATUS)) {
+        if (line.startsWith("VmRSS:")) {
+          return Long.parseLong(line.replaceAll("\\D", "")) << 10;
+        }
+      }
+    } catch (IOException e) {
+      return null; // Not Linux.
+    }
+    return null;
   }
 }

@@ -17,7 +17,7 @@ import java.util.List;
 /// cannot be loaded must not keep every process that restarts out of the load balancer.
 ///
 /// Thread-safe.
-final class ReplicaReadiness {
+public final class ReplicaReadiness {
   /// The first interval lets the coordinator see the new member, and give it to a replica.
   private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
@@ -33,14 +33,14 @@ final class ReplicaReadiness {
   private final Scheduler scheduler;
   private volatile List<String> problems = List.of();
 
-  ReplicaReadiness(QueryCoordService coordinator, Threads threads) {
+  public ReplicaReadiness(QueryCoordService coordinator, Threads threads) {
     this.coordinator = coordinator;
     this.clock = threads.clock();
     this.scheduler = Scheduler.on(threads, Runnable::run);
   }
 
   /// Starts to wait. Call this after joining a cluster that has an active coordinator.
-  void start() {
+  public void start() {
     problems = List.of("the process has just joined");
     pollLater(Deadline.after(clock, MAX_WAIT), /* failures= */ 0);
   }
@@ -68,7 +68,7 @@ final class ReplicaReadiness {
   }
 
   /// Returns why the process is not ready yet, or nothing if it is.
-  List<String> problems() {
+  public List<String> problems() {
     return problems;
   }
 }

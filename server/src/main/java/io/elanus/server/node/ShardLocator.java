@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
 /// Thread-safe.
 ///
 /// @param owners gives a shard the current owner of its channel as its leader
-record ShardLocator(
+public record ShardLocator(
     UnaryOperator<Shard> owners, ServiceRegistry<DelegatorService> queryNodes, Clock clock) {
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
 

@@ -162,7 +162,7 @@ public final class StandaloneNode extends ServerNode {
                 directory, config.minFreeMb(), new Rng(runtime.threads().clock().nanoTime())));
     StorageMonitor monitor = runtime.storageMonitor();
     runtime.memory().spillTo(directory.spill());
-    ProcessMeters.registerDisk(runtime.metrics(), "data", directory.root());
+    DiskSpace.registerMeters(runtime.metrics(), "data", directory.root());
     OpenStorageBackends storage =
         runtime.register(
             OpenStorageBackends.embedded(directory, runtime.threads(), config, monitor));

@@ -24,14 +24,14 @@ import org.slf4j.LoggerFactory;
 /// periodically, so that a fault is also noticed while the server is idle.
 ///
 /// Thread-safe. Only [#close] blocks.
-final class StorageMonitor implements AutoCloseable {
+public final class StorageMonitor implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(StorageMonitor.class);
 
   /// With the thresholds of [StoreHealth], a stall is reported within eight seconds.
   private static final Duration PROBE_INTERVAL = Duration.ofSeconds(2);
 
   /// The name of the only condition that is not about a store or a disk.
-  static final String CLOCK = "the clock";
+  public static final String CLOCK = "the clock";
 
   private record Condition(String name, Supplier<Optional<String>> problem) {}
 
@@ -44,7 +44,7 @@ final class StorageMonitor implements AutoCloseable {
   /// The conditions whose problem has been logged. Confined to the loop.
   private final Set<Condition> logged = new HashSet<>();
 
-  StorageMonitor(Threads threads) {
+  public StorageMonitor(Threads threads) {
     this.threads = threads;
     Executor loop = threads.loop("server/storage", /* mailboxBound= */ 16);
     timers.add(threads.timers().every(PROBE_INTERVAL, loop, this::logChanges));
@@ -54,7 +54,7 @@ final class StorageMonitor implements AutoCloseable {
   ///
   /// @param name the subject of messages, such as `the WAL`
   /// @return the state to which the store reports its operations
-  StoreHealth add(String name) {
+  public StoreHealth add(String name) {
     StoreHealth store = new StoreHealth(name, threads.clock());
     store.permanentFailure().thenAccept(failure::complete);
     watch(name, store::problem);
@@ -62,12 +62,12 @@ final class StorageMonitor implements AutoCloseable {
   }
 
   /// Starts to report a condition that the stores depend on. `problem` must not block.
-  void watch(String name, Supplier<Optional<String>> problem) {
+  public void watch(String name, Supplier<Optional<String>> problem) {
     conditions.add(new Condition(name, problem));
   }
 
   /// Starts to monitor an object store by probing it.
-  void add(ObjectStore objects) {
+  public void add(ObjectStore objects) {
     probe(add("the object store"), objects::probe);
   }
 
@@ -77,7 +77,7 @@ final class StorageMonitor implements AutoCloseable {
   }
 
   /// Runs a task that may block on a store periodically.
-  void repeat(Duration interval, Runnable probe) {
+  public void repeat(Duration interval, Runnable probe) {
     // A pool of its own, so that closing can interrupt a probe.
     WorkPool thread = threads.pool("server/probe", /* threads= */ 1, /* queueBound= */ 1);
     probeThreads.add(thread);
@@ -94,12 +94,12 @@ final class StorageMonitor implements AutoCloseable {
   }
 
   /// Describes the stores that are stalled or failing, and the other watched problems.
-  List<String> problems() {
+  public List<String> problems() {
     return conditions.stream().flatMap(each -> each.problem.get().stream()).toList();
   }
 
   /// Returns the names of the stores and disks that have a problem.
-  List<String> failing() {
+  public List<String> failing() {
     return conditions.stream()
         .filter(each -> !each.name.equals(CLOCK) && each.problem.get().isPresent())
         .map(Condition::name)
@@ -107,7 +107,7 @@ final class StorageMonitor implements AutoCloseable {
   }
 
   /// Returns a future that completes with the error of the first store that fails permanently.
-  CompletableFuture<Throwable> failure() {
+  public CompletableFuture<Throwable> failure() {
     return failure.copy();
   }
 
