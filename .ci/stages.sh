@@ -223,18 +223,11 @@ stage_connectors() {
   "$work/connectors-3/bin/python" -m pytest -q test/connectors/test_pymilvus_3.py test/connectors/test_java.py
 }
 
-## Long: a rolling upgrade from the preceding cluster version, and a rollback
+## Long: a rolling upgrade to a cluster version that only tests have, and a rollback
 stage_upgrade() {
-  local previous_commit=72f11d8fa56e9d21749f9b64808d1e546fc6eb32
   prepare_server
   install_kafka
-  previous=$(mktemp -d)
-  trap 'rm -rf "$previous"' EXIT
-  git archive "$previous_commit" | tar -x -C "$previous"
-  ELANUS_JAVA_HOME=$(bin/elanus java-home) # That launcher does not find a downloaded JDK.
-  export ELANUS_JAVA_HOME
-  "$previous/bin/elanus" version
-  run_python 3 test/scripts/rolling_restart.py --seed "${SEED:-1}" --previous "$previous/bin/elanus"
+  run_python 3 test/scripts/rolling_restart.py --seed "${SEED:-1}" --upgrade
 }
 
 ## Long: clusters under load with lost responses, sick processes and outages

@@ -94,7 +94,7 @@ def test_a_folder_equals_a_fresh_import_and_other_rows_stay(server, tmp_path):
     assert len(server.rows("notes")) == 5
 
 
-def test_a_collection_without_sections_keeps_its_passages(server, tmp_path):
+def test_a_collection_with_its_own_schema_gets_the_same_passages(server, tmp_path):
     client = MilvusClient(server.uri)
     schema = client.create_schema()
     schema.add_field("id", DataType.INT64, is_primary=True, description="hash of the row's content, from elanus import")
@@ -103,13 +103,14 @@ def test_a_collection_without_sections_keeps_its_passages(server, tmp_path):
         schema.add_field(name, DataType.VARCHAR, max_length=1000, enable_analyzer=name == "text")
     schema.add_field("terms", DataType.SPARSE_FLOAT_VECTOR)
     schema.add_function(Function("terms", FunctionType.BM25, ["text"], ["terms"]))
-    client.create_collection("earlier", schema=schema, index_params=client.prepare_index_params("terms", metric_type="BM25"))
+    client.create_collection("own", schema=schema, index_params=client.prepare_index_params("terms", metric_type="BM25"))
     (tmp_path / "a.markdown").write_text("# Birds\n## Kites\nThey hover.")
     (tmp_path / "b.html").write_text("<h1>Owls</h1><p>They hoot.</p>")
 
-    assert "passages lack the headings" in server.run("import", tmp_path, "--collection", "earlier", "--sync").stderr
-    assert {(row["heading"], row["text"]) for row in server.rows("earlier")} == {
-        ("Kites", "# Birds\n## Kites\nThey hover."), ("", "Owls They hoot.")}
+    server.run("import", tmp_path, "--collection", "own", "--sync")
+    server.run("import", tmp_path, "--collection", "inferred", "--model", "none")
+    own, inferred = ({(row["heading"], row["text"]) for row in server.rows(name)} for name in ("own", "inferred"))
+    assert own == inferred and len(own) == 2
 
 
 def test_a_table_without_keys_is_matched_by_content(server, tmp_path):

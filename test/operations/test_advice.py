@@ -16,7 +16,7 @@ from pymilvus import MilvusClient
 from harness import ELANUS, SEED, CallFailed, rest
 from harness.backups import add_bulk
 from harness.network import lossy_proxy
-from harness.operations import WEST, create, flush, keys_of, offline, refusal, restart, segments
+from harness.operations import NEXT_RELEASE, WEST, create, flush, keys_of, offline, refusal, restart, segments
 from harness.process import wait_for
 from harness.server import standalone
 
@@ -103,9 +103,8 @@ def test_advice_on_a_segment_that_is_put_back_or_migrated_from_a_backup(tmp_path
 
 
 def test_advice_on_versions_and_undrop(tmp_path):
-    old = "elanus.cluster.maxVersion=3"
-    with standalone(tmp_path, old) as server:
-        server.command.remove(f"--set={old}")
+    with standalone(tmp_path) as server:
+        server.command.append(f"--set={NEXT_RELEASE}")
         restart(server)
         assert "run 'elanus upgrade'" in server.output()
         create(server, "notes", [1, 2])

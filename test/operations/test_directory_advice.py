@@ -3,7 +3,7 @@ import shutil
 
 import pytest
 
-from harness.operations import WEST, create, flush, keys_of, offline, refusal, restart
+from harness.operations import NEXT_RELEASE, WEST, create, flush, keys_of, offline, refusal, restart
 from harness.server import standalone
 
 KEYS = [1, 2, 3]
@@ -51,19 +51,20 @@ def test_a_corrupt_format_file_is_restored_from_a_backup(server, tmp_path):
     assert_intact(server)
 
 
-def test_a_secondary_is_upgraded_first_and_the_version_limit_is_removed(tmp_path):
-    old = "elanus.cluster.maxVersion=3"
-    with standalone(tmp_path / "east", old) as primary, standalone(tmp_path / "west", WEST, old) as secondary:
+def test_a_secondary_is_upgraded_first_and_the_previous_release_is_refused(tmp_path):
+    with standalone(tmp_path / "east") as primary, standalone(tmp_path / "west", WEST) as secondary:
         create(primary, "notes", KEYS)
         primary.run("replication", "add", "--target", secondary.uri)
         for each in primary, secondary:
-            each.command.remove(f"--set={old}")
+            each.command.append(f"--set={NEXT_RELEASE}")
             restart(each)
         refused = primary.run("upgrade", "--yes", status=1).stderr
         assert "run 'elanus upgrade' on it first" in refused and "invalid parameter" not in refused
         for each in secondary, primary:
-            assert "Raised the cluster version from 3 to" in each.run("upgrade", "--yes").stdout
+            assert "Raised the cluster version from 5 to" in each.run("upgrade", "--yes").stdout
         assert "Raised" not in primary.run("upgrade", "--yes").stdout
         primary.kill()
-        assert "without elanus.cluster.maxVersion" in refusal(primary, f"--set={old}")
+        primary.command.remove(f"--set={NEXT_RELEASE}")
+        assert "start a newer release" in refusal(primary)
+        primary.command.append(f"--set={NEXT_RELEASE}")
         assert_intact(primary)

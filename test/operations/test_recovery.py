@@ -8,7 +8,7 @@ import time
 import pytest
 
 from harness import LONG, CallFailed, rest
-from harness.operations import WEST, await_replication, create, flush, keys_of, restart, segments
+from harness.operations import NEXT_RELEASE, WEST, await_replication, create, flush, keys_of, restart, segments
 from harness.process import wait_for
 from harness.server import simd_environment, standalone
 
@@ -67,17 +67,16 @@ def test_dropped_collections_are_purged_when_old_many_or_in_the_way(tmp_path, se
 
 
 def test_secondaries_are_upgraded_first_and_follow_an_undrop(tmp_path):
-    old = "elanus.cluster.maxVersion=3"
-    with standalone(tmp_path / "east", old) as primary, standalone(tmp_path / "west", WEST, old) as secondary:
+    with standalone(tmp_path / "east") as primary, standalone(tmp_path / "west", WEST) as secondary:
         primary.run("replication", "add", "--target", secondary.uri)
         for server in primary, secondary:
-            server.command.remove(f"--set={old}")
+            server.command.append(f"--set={NEXT_RELEASE}")
             restart(server)
         assert "run 'elanus upgrade' on it first" in primary.run("upgrade", "--yes", status=1).stderr
-        assert (primary.data / "FORMAT").read_text() == "3\n"
+        assert (primary.data / "FORMAT").read_text() == "5\n"
         for server in secondary, primary:
             server.run("upgrade", "--yes")
-        assert (primary.data / "FORMAT").read_text() == "4\n"
+        assert (primary.data / "FORMAT").read_text() == "9999\n"
 
         for keys in [1, 2], [3]:
             create(primary, "notes", keys)
@@ -92,7 +91,8 @@ def test_secondaries_are_upgraded_first_and_follow_an_undrop(tmp_path):
         assert dropped(secondary) == []
 
         primary.kill()
-        primary.start([*primary.command, f"--set={old}"])
+        primary.command.remove(f"--set={NEXT_RELEASE}")
+        primary.start()
         assert primary.child.wait() == 1 and "start a newer release" in primary.output()
 
 

@@ -1,8 +1,8 @@
 """Writes a data directory for OldDataDirectoryIT with a given build, and records what reads of it must return.
 
-Usage: python test/scripts/write_data_directory.py path/to/bin/elanus test/it/src/test/golden/NAME     (needs pymilvus 3, for snapshots)
+Usage: python test/scripts/write_data_directory.py path/to/bin/elanus test/it/src/test/golden/version-N  (needs pymilvus 3, for snapshots)
 
-Creates NAME/data.zip and NAME/reads.jsonl. Add a directory when a format changes; never regenerate an existing one.
+Creates data.zip and reads.jsonl there. Add a directory for each cluster version; never regenerate an existing one.
 """
 import base64
 import json

@@ -5,6 +5,8 @@ import subprocess
 from harness import ELANUS, CallFailed
 from harness.process import wait_for
 
+# Makes a server act as a later release, which can raise the cluster version to one that only tests have.
+NEXT_RELEASE = "elanus.test.unreleasedClusterVersion=true"
 WEST = "msgChannel.chanNamePrefix.cluster=west"  # A secondary needs another name than its primary.
 
 

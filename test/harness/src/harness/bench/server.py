@@ -6,7 +6,7 @@ import signal
 from urllib.parse import urlparse
 
 import grpc
-from pymilvus import MilvusClient, MilvusException
+from pymilvus import MilvusClient
 from pymilvus.grpc_gen import milvus_pb2, milvus_pb2_grpc
 
 from harness.process import Process, is_listening, is_running, wait_for
@@ -49,12 +49,7 @@ def disable_recall_target(client, collection):
     """Makes Elanus search the named index with exactly the given `ef` or `nprobe`. Does nothing on other servers."""
     if not client.get_server_version(detail=True)["git_commit"].startswith("elanus"):
         return
-    try:
-        client.alter_collection_properties(collection, {RECALL_TARGET: 0})
-    except MilvusException as error:
-        # Drivers also compare with earlier builds, which reject 0 and always take the parameters literally.
-        if RECALL_TARGET not in error.message:
-            raise
+    client.alter_collection_properties(collection, {RECALL_TARGET: 0})
 
 
 def _await_serving(process, port):

@@ -17,7 +17,7 @@ QUICK_START = "-XX:TieredStopAtLevel=1"
 # gRPC's default backoff would add seconds to every restart.
 CHANNEL_OPTIONS = {"grpc.initial_reconnect_backoff_ms": 100, "grpc.min_reconnect_backoff_ms": 1000,
                    "grpc.max_reconnect_backoff_ms": 200, "grpc.enable_http_proxy": 0}
-PROTOCOL_VERSION = 1
+PROTOCOL_VERSION = 5
 CALL_TIMEOUT_SECONDS = 60
 
 

@@ -280,11 +280,6 @@ final class ImportCommand implements Command {
             .terminal()
             .note("the collection has no field for page numbers; --replace adds it");
       }
-      if (input.passageColumn() != null && !DerivedFields.hasSections(given.schema())) {
-        invocation
-            .terminal()
-            .note("the collection's passages lack the headings above them; --replace adds these");
-      }
       return withChecksums(invocation, target, given, input);
     }
     if (!options.isEmpty(/* allowsModel= */ !exists)) {

@@ -37,7 +37,7 @@ final class Migration {
   /// @param rows the number of rows up to that key
   /// @param sourceRows the source's row count when the copy was verified, or null before
   /// @param verified whether the migration is complete, after which the target is never changed
-  /// @param run chosen at random by the command that continues the migration; 0 in earlier builds
+  /// @param run chosen at random by the command that continues the migration
   record Checkpoint(
       long sourceId,
       @Nullable String partition,

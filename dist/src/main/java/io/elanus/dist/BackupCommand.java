@@ -59,13 +59,13 @@ record BackupCommand(boolean isBackup) implements Command {
   @Override
   public List<String> options() {
     return isBackup
-        ? List.of("to=", "keep=", "json", "data=", "collection=", "db=")
-        : List.of("from=", "name=", "list", "verify", "collection=", "db=", "as=", "data=");
+        ? List.of("to=", "keep=", "json", "collection=", "db=")
+        : List.of("from=", "name=", "list", "verify", "collection=", "db=", "as=");
   }
 
   @Override
   public boolean run(Invocation invocation) {
-    rejectRemovedOptions(invocation);
+    rejectPartialBackup(invocation);
     String location = invocation.required(isBackup ? "to" : "from");
     invocation.checkExclusive("list", "verify", "collection");
     if ((invocation.has("db") || invocation.has("as")) && !invocation.has("collection")) {
@@ -92,13 +92,7 @@ record BackupCommand(boolean isBackup) implements Command {
     }
   }
 
-  private void rejectRemovedOptions(Invocation invocation) {
-    if (invocation.has("data")) {
-      throw new UsageException(
-          isBackup
-              ? "--data was removed: back up the running server without it, or stop the server, run 'elanus verify --data DIR' and copy the directory"
-              : "--data was removed: restore into a running server without it, or copy the data directory back (an earlier 'backup --data' has it in files/) and run 'elanus verify --data DIR'");
-    }
+  private void rejectPartialBackup(Invocation invocation) {
     if (isBackup && (invocation.has("collection") || invocation.has("db"))) {
       throw new UsageException(
           "a backup always has the whole server, so it takes no --collection or --db; use 'elanus restore --collection NAME' to get one collection back");

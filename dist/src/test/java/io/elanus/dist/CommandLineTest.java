@@ -235,9 +235,7 @@ class CommandLineTest {
   }
 
   @Test
-  void removedKindsOfBackupNameTheirReplacement() {
-    assertOneLine(run("backup", "--data", "a", "--to", "b"), "elanus verify --data DIR");
-    assertOneLine(run("restore", "--from", "b", "--data", "a"), "copy the data directory back");
+  void backupOfOneCollectionNamesTheAlternative() {
     assertOneLine(run("backup", "--collection", "a", "--to", "b"), "restore --collection NAME");
   }
 

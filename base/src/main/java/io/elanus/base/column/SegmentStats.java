@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// @param spreads the value distribution of each timestamp field, used to estimate expired rows
 /// @param backfilledRows 0 if all rows have their embeddings; otherwise the number that do, or all
 ///   if only deleted and expired rows lack theirs
-/// @param fields the stored fields, or null if an earlier build wrote the segment
+/// @param fields the stored fields, or null for a segment without files
 public record SegmentStats(
     int rows,
     long sizeBytes,
@@ -28,7 +28,7 @@ public record SegmentStats(
     List<Quintiles> spreads,
     int backfilledRows,
     @Nullable StoredFields fields) {
-  /// Describes a segment that is not partly backfilled and whose fields are unknown.
+  /// Describes a segment without stored fields.
   public SegmentStats(
       int rows,
       long sizeBytes,
@@ -63,9 +63,8 @@ public record SegmentStats(
   /// @param field the field that was sampled
   /// @param fifths the 20th, 40th, ... 100th percentile in epoch microseconds. Nulls sort last, and
   ///   percentiles that fall on a null are omitted.
-  /// @param min the smallest value, `Long.MAX_VALUE` if all are null, or null if it was not
-  ///   recorded
-  public record Quintiles(FieldId field, List<Long> fifths, @Nullable Long min) {
+  /// @param min the smallest value, or `Long.MAX_VALUE` if all are null
+  public record Quintiles(FieldId field, List<Long> fifths, long min) {
     private static final int PARTS = 5;
 
     public Quintiles {
@@ -88,7 +87,7 @@ public record SegmentStats(
 
     /// Returns false only if no row has a value of at most `micros`.
     public boolean mayHaveAtOrBefore(long micros) {
-      return min == null || min <= micros;
+      return min <= micros;
     }
 
     /// Returns a lower bound, in `[0, 1]`, of the fraction of rows with a value of at most
@@ -99,10 +98,7 @@ public record SegmentStats(
   }
 
   public SegmentStats {
-    spreads =
-        spreads == null
-            ? List.of()
-            : List.copyOf(spreads); // Absent in catalogs written by earlier builds.
+    spreads = List.copyOf(spreads);
   }
 
   public ContentSummary summary() {
@@ -115,16 +111,11 @@ public record SegmentStats(
         rows, sizeBytes, ts, ts, schemaVersion, spreads, backfilledRows, fields);
   }
 
-  /// Returns whether the segment stores a field that has been dropped from `schema`. If its fields
-  /// are unknown, that is assumed if it predates a schema from which any field was dropped.
-  public boolean mayStoreDroppedField(CollectionSchema schema) {
-    if (fields == null) {
-      long assigned = schema.nextFieldId().value() - CollectionSchema.FIRST_USER_FIELD_ID;
-      return schemaVersion < schema.version()
-          && schema.fields().size() + schema.structs().size() < assigned;
-    }
-    return schema.fields().stream().filter(field -> fields.wasAssigned(field.id())).count()
-        < fields.count();
+  /// Returns whether the segment stores a field that has been dropped from `schema`.
+  public boolean storesDroppedField(CollectionSchema schema) {
+    return fields != null
+        && schema.fields().stream().filter(field -> fields.wasAssigned(field.id())).count()
+            < fields.count();
   }
 
   /// Returns whether the segment is known to have been written with a later version of `schema`.

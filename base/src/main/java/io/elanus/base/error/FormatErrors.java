@@ -21,15 +21,19 @@ public final class FormatErrors {
             + "; start it with the newer version that wrote it");
   }
 
-  /// Like [#versionTooNew], for data that predates the first supported format.
+  /// Like [#versionTooNew], for data below the minimum cluster version.
   ///
-  /// @param finding what was found, as a clause
-  public static DbException tooOld(String finding) {
+  /// @param data names the data, as the subject of a sentence
+  /// @param access an instruction that makes the development build serve the data
+  public static DbException tooOld(String data, String access) {
     return DbException.withExactMessage(
         ErrorCode.OPERATION_UNSUPPORTED,
-        finding
-            + ", which only development builds before the first release can read. The data is intact;"
-            + " start the build that last used it, and copy the collections to a new server with"
-            + " 'elanus migrate', or with 'elanus export' and 'elanus import'");
+        data
+            + " was written by a development build, in a format that this version cannot read."
+            + " Nothing was changed. To keep the rows, "
+            + access
+            + ", and run 'elanus export COLLECTION' for each collection. Then start this version on"
+            + " empty storage, and run 'elanus import COLLECTION.parquet --collection COLLECTION';"
+            + " see docs/guides/deployment.md#data-of-development-builds");
   }
 }

@@ -10,13 +10,11 @@ import java.util.zip.CRC32C;
 ///
 /// @param id chosen at random when the stores are first used together
 /// @param generation increases with the changes of the metadata; roughly Unix milliseconds
-/// @param hasChecksum whether the stored form has one, which it does from cluster version 4 on
-public record StoreIdentity(long id, long generation, boolean hasChecksum) {
+public record StoreIdentity(long id, long generation) {
   /// Stands for a stored identity that cannot be parsed or does not match its checksum.
-  public static final StoreIdentity CORRUPT = new StoreIdentity(0, 0, /* hasChecksum= */ false);
+  public static final StoreIdentity CORRUPT = new StoreIdentity(0, 0);
 
-  private static final Pattern TEXT =
-      Pattern.compile("([0-9a-f]{8}-)?([0-9a-f]{16})-([0-9]{1,18})");
+  private static final Pattern TEXT = Pattern.compile("[0-9a-f]{8}-([0-9a-f]{16})-([0-9]{1,18})");
 
   /// Parses the result of [#toString], or returns [#CORRUPT].
   public static StoreIdentity parse(String text) {
@@ -24,9 +22,8 @@ public record StoreIdentity(long id, long generation, boolean hasChecksum) {
     if (!parts.matches()) {
       return CORRUPT;
     }
-    long id = HexFormat.fromHexDigitsToLong(parts.group(2));
-    StoreIdentity parsed =
-        new StoreIdentity(id, Long.parseLong(parts.group(3)), parts.group(1) != null);
+    long id = HexFormat.fromHexDigitsToLong(parts.group(1));
+    StoreIdentity parsed = new StoreIdentity(id, Long.parseLong(parts.group(2)));
     return parsed.toString().equals(text) ? parsed : CORRUPT;
   }
 
@@ -37,6 +34,6 @@ public record StoreIdentity(long id, long generation, boolean hasChecksum) {
     String text = HexFormat.of().toHexDigits(id) + "-" + generation;
     CRC32C crc = new CRC32C();
     crc.update(text.getBytes(StandardCharsets.US_ASCII));
-    return hasChecksum ? HexFormat.of().toHexDigits((int) crc.getValue()) + "-" + text : text;
+    return HexFormat.of().toHexDigits((int) crc.getValue()) + "-" + text;
   }
 }

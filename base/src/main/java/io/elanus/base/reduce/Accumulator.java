@@ -20,7 +20,7 @@ interface Accumulator {
   static DataType typeOf(Reduction.Measure measure) {
     return switch (measure.operator()) {
       case COUNT, NUMBER_COUNT, INTEGER_SUM -> DataType.INT64;
-      case REAL_SUM, ABSOLUTE_SUM -> DataType.DOUBLE;
+      case REAL_SUM -> DataType.DOUBLE;
       case MIN, MAX -> measure.input().type();
     };
   }
@@ -30,8 +30,7 @@ interface Accumulator {
     return switch (operator) {
       case COUNT, NUMBER_COUNT -> new IntegerSum(source, /* counts= */ !merges);
       case INTEGER_SUM -> new IntegerSum(source, /* counts= */ false);
-      case REAL_SUM -> new RealSum(source, /* isAbsolute= */ false);
-      case ABSOLUTE_SUM -> new RealSum(source, /* isAbsolute= */ true);
+      case REAL_SUM -> new RealSum(source);
       case MIN -> new Extreme(source, new Slots(source.type), /* sign= */ -1);
       case MAX -> new Extreme(source, new Slots(source.type), /* sign= */ 1);
     };
@@ -81,12 +80,10 @@ interface Accumulator {
   /// Sums numbers in floating point.
   final class RealSum implements Accumulator {
     private final Values source;
-    private final boolean isAbsolute;
     private double[] sums = {};
 
-    RealSum(Values source, boolean isAbsolute) {
+    RealSum(Values source) {
       this.source = source;
-      this.isAbsolute = isAbsolute;
     }
 
     @Override
@@ -100,8 +97,7 @@ interface Accumulator {
       long[] codes = source.codes();
       boolean isFloating = source.type.isFloating();
       for (int i = 0; i < count; i++) {
-        double value = isFloating ? Values.realOf(codes[i]) : (double) codes[i];
-        sums[groups[i]] += isAbsolute ? Math.abs(value) : value;
+        sums[groups[i]] += isFloating ? Values.realOf(codes[i]) : (double) codes[i];
       }
     }
 

@@ -3,7 +3,6 @@ package io.elanus.base.reduce;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Stream;
 
 /// Reduces rows to the first ones in some order, or to groups. The result has a column for each of
@@ -17,10 +16,6 @@ public record Reduction(List<Key> keys, List<Measure> measures, int limit) {
   ///
   /// @param path a path in a JSON field; empty for the field itself
   public record Key(FieldSchema field, List<String> path, boolean descending, boolean nullsFirst) {
-    public Key {
-      path = Objects.requireNonNullElse(path, List.of()); // Earlier builds send none.
-    }
-
     /// Creates an ascending key with nulls last.
     public Key(FieldSchema field) {
       this(field, List.of(), /* descending= */ false, /* nullsFirst= */ false);
@@ -31,10 +26,6 @@ public record Reduction(List<Key> keys, List<Measure> measures, int limit) {
   ///
   /// @param path a path in a JSON field; empty for the field itself
   public record Measure(Operator operator, FieldSchema field, List<String> path) {
-    public Measure {
-      path = Objects.requireNonNullElse(path, List.of()); // Earlier builds send none.
-    }
-
     public Measure(Operator operator, FieldSchema field) {
       this(operator, field, List.of());
     }
@@ -47,7 +38,7 @@ public record Reduction(List<Key> keys, List<Measure> measures, int limit) {
           switch (operator) {
             case COUNT -> Encoding.GROUP_KEY;
             case MIN, MAX -> Encoding.SORT_KEY;
-            case NUMBER_COUNT, INTEGER_SUM, REAL_SUM, ABSOLUTE_SUM -> Encoding.NUMBER;
+            case NUMBER_COUNT, INTEGER_SUM, REAL_SUM -> Encoding.NUMBER;
           });
     }
   }
@@ -91,8 +82,6 @@ public record Reduction(List<Key> keys, List<Measure> measures, int limit) {
     INTEGER_SUM,
     /// The sum, as DOUBLE.
     REAL_SUM,
-    /// The sum of the absolute values, as DOUBLE. Only the proxies of earlier builds request it.
-    ABSOLUTE_SUM,
     /// The smallest value, or null.
     MIN,
     /// The largest value, or null.

@@ -24,7 +24,7 @@ public record CollectionSchema(
     boolean dynamicFieldEnabled,
     int version,
     List<FieldSchema> fields,
-    @Nullable List<StructSchema> structs,
+    List<StructSchema> structs,
     List<FunctionSchema> functions,
     @Nullable FieldId lastDropped) {
 
@@ -50,18 +50,8 @@ public record CollectionSchema(
   /// A result-only pseudo-field: the zero-based index of the struct element that a hit refers to.
   public static final FieldSchema ELEMENT = FieldSchema.of(2, "$element", DataType.INT32);
 
-  /// A result-only pseudo-field: the id of a row's partition, or 0 from a QueryNode of a release
-  /// that predates it.
-  public static final FieldSchema PARTITION =
-      new FieldSchema(
-          new FieldId(99),
-          "$partition",
-          "",
-          DataType.INT64,
-          /* elementType= */ null,
-          FieldSchema.Flags.NONE,
-          Map.of(),
-          new FieldSchema.DefaultValue.Integral(0));
+  /// A result-only pseudo-field: the id of a row's partition.
+  public static final FieldSchema PARTITION = FieldSchema.of(99, "$partition", DataType.INT64);
 
   /// The name of the JSON field that stores a row's undeclared keys.
   public static final String DYNAMIC_FIELD = "$meta";
@@ -69,11 +59,8 @@ public record CollectionSchema(
   public CollectionSchema {
     description = SharedStrings.of(description);
     fields = List.copyOf(fields);
-    structs =
-        structs == null
-            ? List.of()
-            : List.copyOf(structs); // Catalogs written by earlier builds may lack both lists.
-    functions = functions == null ? List.of() : List.copyOf(functions);
+    structs = List.copyOf(structs);
+    functions = List.copyOf(functions);
   }
 
   /// Creates a schema from which no field has been dropped.
@@ -83,7 +70,7 @@ public record CollectionSchema(
       boolean dynamicFieldEnabled,
       int version,
       List<FieldSchema> fields,
-      @Nullable List<StructSchema> structs,
+      List<StructSchema> structs,
       List<FunctionSchema> functions) {
     this(name, description, dynamicFieldEnabled, version, fields, structs, functions, null);
   }

@@ -6,11 +6,11 @@ import io.elanus.base.column.Column;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.cli.source.Splitter.Passage;
 import java.math.BigDecimal;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
@@ -41,8 +41,7 @@ public final class DerivedFields implements AutoCloseable {
   /// The description of a field that holds the [#wordsOf] the row.
   static final String ALL_TEXT = "the text of all columns, from elanus import";
 
-  /// The description of the heading of documents that [Sections] splits. Other collections keep
-  /// their [Passages], because new cuts would replace nearly all their rows.
+  /// The description of the heading of documents that [Sections] splits.
   public static final String HEADINGS = "the headings above the passage, from elanus import";
 
   /// The preferred name of the [#checksumField].
@@ -76,7 +75,7 @@ public final class DerivedFields implements AutoCloseable {
   /// @param marksRows whether rows get a checksum, which lets a synchronization remove them
   public DerivedFields(
       Input input, CollectionSchema schema, RowConverter converter, boolean marksRows) {
-    this.cursor = input.open(hasSections(schema));
+    this.cursor = input.open();
     this.converter = converter;
     this.hasDocuments = input.passageColumn() != null;
     this.lacksPages = hasDocuments && schema.field(PassageReader.PAGE) == null;
@@ -114,11 +113,6 @@ public final class DerivedFields implements AutoCloseable {
 
   public static @Nullable FieldSchema passageOf(CollectionSchema schema) {
     return find(schema, description -> description.startsWith(PASSAGE));
-  }
-
-  /// Returns whether documents are split along their structure for this collection.
-  public static boolean hasSections(CollectionSchema schema) {
-    return find(schema, HEADINGS::equals) != null;
   }
 
   private static @Nullable FieldSchema find(CollectionSchema schema, Predicate<String> test) {
@@ -265,16 +259,15 @@ public final class DerivedFields implements AutoCloseable {
   private void split(Row row, FieldSchema number) {
     String column = columnOf(row, number.description().substring(PASSAGE.length()));
     JsonNode text = row.values().path(column);
-    Passages passages = new Passages(/* isMarkdown= */ false);
-    if (text.isString() && Passages.isLong(text.stringValue())) {
-      text.stringValue().lines().forEach(passages::add);
-      passages.endPassage();
-    }
+    List<String> passages =
+        text.isString() && Passages.isLong(text.stringValue())
+            ? Passages.split(text.stringValue())
+            : List.of();
     long otherBytes = Math.max(0, row.sizeBytes() - text.asString("").length());
-    for (Passage next = passages.poll(); next != null; next = passages.poll()) {
+    for (String part : passages) {
       ObjectNode values = JsonNodeFactory.instance.objectNode().setAll(row.values());
-      values.put(column, next.text()).put(number.name(), ready.size() + 1);
-      ready.add(row.with(values, otherBytes + next.text().length()));
+      values.put(column, part).put(number.name(), ready.size() + 1);
+      ready.add(row.with(values, otherBytes + part.length()));
     }
     if (ready.isEmpty()) {
       row.values().put(number.name(), 1);

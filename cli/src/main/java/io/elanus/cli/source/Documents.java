@@ -123,14 +123,7 @@ final class Documents implements AutoCloseable {
   }
 
   /// Opens a file that has no [#obstacle], with `name` as the path in its rows.
-  ///
-  /// @param hasSections whether [Sections] splits it, or else [Passages]
-  FileReader open(
-      Path file,
-      String name,
-      @Nullable Charset encoding,
-      boolean hasSections,
-      Consumer<String> notes)
+  FileReader open(Path file, String name, @Nullable Charset encoding, Consumer<String> notes)
       throws IOException {
     boolean isOffice = isOffice(file);
     boolean isNotebook = Format.extension(file).equals("ipynb");
@@ -154,12 +147,7 @@ final class Documents implements AutoCloseable {
         throw new Secrets.PrivateKeyException();
       } else if (!content.isBlank()) {
         return new PassageReader(
-            file,
-            name,
-            new CountingInput(hasSections ? text : content.getBytes(StandardCharsets.UTF_8)),
-            /* encoding= */ null,
-            splitter(syntax, hasSections),
-            notes);
+            file, name, new CountingInput(text), /* encoding= */ null, new Sections(syntax), notes);
       } else if (isOffice || isNotebook) {
         throw new IOException("it has no text; text in images is not recognized");
       }
@@ -174,11 +162,7 @@ final class Documents implements AutoCloseable {
             ? Syntax.MARKDOWN
             : UNDERLINED.contains(extension) ? Syntax.UNDERLINED : Syntax.PLAIN;
     return new PassageReader(
-        file, name, new CountingInput(file), known, splitter(syntax, hasSections), notes);
-  }
-
-  private static Splitter splitter(Syntax syntax, boolean hasSections) {
-    return hasSections ? new Sections(syntax) : new Passages(syntax == Syntax.MARKDOWN);
+        file, name, new CountingInput(file), known, new Sections(syntax), notes);
   }
 
   /// Returns the sources of a Jupyter notebook's cells as pages.

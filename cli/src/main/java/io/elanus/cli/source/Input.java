@@ -317,12 +317,7 @@ public final class Input implements AutoCloseable {
 
   /// Starts reading at the first row.
   public Cursor open() {
-    return open(/* hasSections= */ true);
-  }
-
-  /// Like [#open()], but splits documents into [Passages] unless the collection `hasSections`.
-  Cursor open(boolean hasSections) {
-    return new Cursor(hasSections);
+    return new Cursor();
   }
 
   /// A position in the rows. Not thread-safe.
@@ -333,15 +328,12 @@ public final class Input implements AutoCloseable {
     private final boolean skipsRowsWithKeys =
         !selection.allowsSecrets() && passageColumn() == null && exportedCollection() == null;
 
-    private final boolean hasSections;
     private int index;
     private long finishedBytes;
     private Secrets.KeyLine keyLine = Secrets.KeyLine.NONE;
     private @Nullable FileReader reader;
 
-    private Cursor(boolean hasSections) {
-      this.hasSections = hasSections;
-    }
+    private Cursor() {}
 
     /// Returns the next row, or null after the last one.
     public @Nullable Row next() {
@@ -401,7 +393,6 @@ public final class Input implements AutoCloseable {
                 entry.file,
                 String.valueOf(name).replace(File.separatorChar, '/'),
                 options.encoding(),
-                hasSections,
                 Input.this::note);
       } catch (Secrets.PrivateKeyException _) {
         skipSecret(entry.file, SkippedFiles.PRIVATE_KEY);

@@ -1,6 +1,6 @@
 package io.elanus.cli.source;
 
-import io.elanus.cli.source.Splitter.Passage;
+import io.elanus.cli.source.Sections.Passage;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.Charset;
@@ -26,7 +26,7 @@ final class PassageReader implements FileReader {
   private final @Nullable Charset encoding;
   private final CountingInput input;
   private final BufferedReader lines;
-  private final Splitter passages;
+  private final Sections passages;
   private final Consumer<String> notes;
   private boolean hasEnded;
 
@@ -38,7 +38,7 @@ final class PassageReader implements FileReader {
       String name,
       CountingInput input,
       @Nullable Charset encoding,
-      Splitter passages,
+      Sections passages,
       Consumer<String> notes)
       throws IOException {
     this.file = file;

@@ -17,7 +17,11 @@ import org.jspecify.annotations.Nullable;
 /// rarely repeats its subject.
 ///
 /// Not thread-safe.
-final class Sections implements Splitter {
+final class Sections {
+  /// A passage with the 1-based number of its first `line`, and the `heading` of its section. The
+  /// `page` is 0 in a text without pages.
+  record Passage(int page, long line, String heading, String text) {}
+
   /// How a document marks its headings and blocks.
   enum Syntax {
     PLAIN,
@@ -99,21 +103,19 @@ final class Sections implements Splitter {
     this.syntax = syntax;
   }
 
-  @Override
-  public @Nullable Passage poll() {
+  /// Removes and returns the next complete passage, or returns null if there is none yet.
+  @Nullable Passage poll() {
     return ready.poll();
   }
 
-  @Override
-  public void startPage() {
+  void startPage() {
     endPassage();
     page++;
     lineNumber = 0;
     startsBlock = true;
   }
 
-  @Override
-  public void add(String rawLine) {
+  void add(String rawLine) {
     lineNumber++;
     maxChars = Math.min(maxChars, Passages.maxCharsOf(rawLine));
     String line = rawLine.stripTrailing();
@@ -293,8 +295,8 @@ final class Sections implements Splitter {
     }
   }
 
-  @Override
-  public void endPassage() {
+  /// Completes the current passage, as at the end of the text.
+  void endPassage() {
     while (!pieces.isEmpty()) {
       cut();
     }

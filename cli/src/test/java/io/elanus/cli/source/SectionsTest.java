@@ -2,8 +2,8 @@ package io.elanus.cli.source;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elanus.cli.source.Sections.Passage;
 import io.elanus.cli.source.Sections.Syntax;
-import io.elanus.cli.source.Splitter.Passage;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;

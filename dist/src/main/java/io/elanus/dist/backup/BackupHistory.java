@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 record BackupHistory(List<Entry> entries) {
   /// The part of a manifest that identifies its server.
   ///
-  /// @param firstStart the creation time of the default database. It stands in for a missing
-  ///   `origin`, and changes when a resync replaces the data with that of an unrelated cluster.
+  /// @param firstStart the creation time of the default database. It changes when a resync replaces
+  ///   the data with that of an unrelated cluster.
   record Entry(String name, HybridTs ts, @Nullable Origin origin, HybridTs firstStart) {
     static Entry of(String name, BackupManifest manifest) {
       HybridTs firstStart = HybridTs.ZERO;

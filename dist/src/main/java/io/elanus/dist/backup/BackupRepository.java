@@ -83,7 +83,7 @@ public final class BackupRepository {
         if (e.code() == ErrorCode.IO_FAILED) {
           throw e;
         }
-        // It was written by a later release, or has just been pruned.
+        // Its version is not supported, or it has just been pruned.
       }
     }
     return new BackupHistory(entries);
@@ -164,6 +164,9 @@ public final class BackupRepository {
 
   static BackupManifest parse(byte[] json) {
     int version = WireJson.read(json, Header.class).version();
+    if (version < ClusterVersion.MINIMUM) {
+      throw FormatErrors.tooOld("the backup", "restore it into an empty server of that build");
+    }
     if (version > ClusterVersion.LATEST) {
       throw FormatErrors.versionTooNew("the backup", version, ClusterVersion.LATEST);
     }

@@ -10,8 +10,6 @@ import io.elanus.server.node.ListenAddress;
 import io.elanus.server.transport.PortConfig;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -27,7 +25,6 @@ import org.jspecify.annotations.Nullable;
 final class ClusterLayout {
   private static final int MIN_BUDGET_MB = 512;
   private static final String DRAIN_DELAY = "elanus.cluster.drainDelay";
-  private static final String MODEL_FOLDER = "elanus.model.folder";
 
   private final @Nullable LocalKafka kafka;
   private final Credentials credentials;
@@ -71,11 +68,6 @@ final class ClusterLayout {
     }
     if (spec.settings().get(DRAIN_DELAY) == null) {
       shared.put(DRAIN_DELAY, "1ms"); // There is no load balancer to wait for.
-    }
-    // Earlier builds installed models there instead of in the bucket.
-    Path models = spec.data().resolve("models");
-    if (spec.settings().get(MODEL_FOLDER) == null && Files.isDirectory(models)) {
-      shared.put(MODEL_FOLDER, models.toString());
     }
     if (spec.settings().get(MemoryBudget.SETTING) == null && !isHeapSizeChosen()) {
       shared.put(MemoryBudget.SETTING, Long.toString(budgetMb(spec)));

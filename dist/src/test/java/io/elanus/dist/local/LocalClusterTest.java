@@ -109,6 +109,14 @@ class LocalClusterTest {
   }
 
   @Test
+  void rejectsTheClusterOfADevelopmentBuild() throws IOException {
+    Files.createDirectories(data().resolve("etcd"));
+    Files.createFile(data().resolve("cluster.lock"));
+
+    assertRejected("development build", "elanus export");
+  }
+
+  @Test
   void quotesFailedProcessAndStopsTheOthers() throws Exception {
     // Skips formatting. The broker then fails, since its jars are missing.
     Files.createFile(Files.createDirectories(data().resolve("kafka")).resolve("meta.properties"));

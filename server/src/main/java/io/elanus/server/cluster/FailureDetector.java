@@ -73,7 +73,7 @@ public final class FailureDetector implements AutoCloseable {
   private static final int VERDICT_ROUNDS = 4;
 
   /// After these rounds and a session TTL, a blamed process is neither dead nor about to withdraw.
-  /// It may run an earlier release, or be unable to confirm its session.
+  /// It may be unable to confirm its session.
   private static final int OVERDUE_ROUNDS = 14;
 
   /// A process whose keepalives are answered too late serves nothing, but its session never

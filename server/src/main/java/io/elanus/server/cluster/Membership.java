@@ -41,7 +41,7 @@ public final class Membership implements AutoCloseable {
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final ConcurrentSkipListMap<NodeId, Member> lost = new ConcurrentSkipListMap<>();
   private volatile @Nullable Session localSession;
-  private volatile IntSupplier clusterVersion = () -> ClusterVersion.INITIAL;
+  private volatile IntSupplier clusterVersion = () -> ClusterVersion.MINIMUM;
 
   /// The member of each session entry that was last seen, so that an entry is parsed only once.
   /// Confined to the watcher's loop.

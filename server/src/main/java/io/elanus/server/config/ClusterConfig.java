@@ -60,15 +60,15 @@ public record ClusterConfig(
                 "Maximum time that a cluster process spends after SIGTERM on finishing requests and"
                     + " handing over its channels, segments and leadership.")
         Duration gracefulStopTimeout,
-    // The highest cluster version that this process supports, and the version of a new deployment.
-    // Tests lower it to act as an older release.
-    @Key(
-            value = "elanus.cluster.maxVersion",
-            min = "" + ClusterVersion.INITIAL,
-            max = "" + ClusterVersion.LATEST,
-            defaultValue = "" + ClusterVersion.LATEST,
-            doc = Key.INTERNAL)
-        int maxVersion) {
+    // Lets a test act as a later release. A server without it refuses the data afterwards.
+    @Key(value = "elanus.test.unreleasedClusterVersion", defaultValue = "false", doc = Key.INTERNAL)
+        boolean supportsTestingVersion) {
+
+  /// Returns the highest cluster version that this process supports, which is also the version of a
+  /// new deployment.
+  public int maxVersion() {
+    return supportsTestingVersion ? ClusterVersion.TESTING : ClusterVersion.LATEST;
+  }
 
   /// Returns the host that this process publishes in its session.
   public String advertisedHost() {

@@ -4,8 +4,10 @@ import io.elanus.base.bytes.ByteReader;
 import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.FormatErrors;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.wire.meta.ClusterVersion;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -30,7 +32,9 @@ import java.util.zip.GZIPOutputStream;
 ///
 /// Thread-safe. Methods block.
 record CheckpointObjects(ObjectStore objects) {
-  private static final int VERSION = 1;
+  /// Rises with the minimum, because the values are records of the metadata store.
+  private static final int VERSION = ClusterVersion.MINIMUM;
+
   private static final String DIRECTORY = ObjectKeys.CHECKPOINT + "/";
   private static final Pattern KEY = Pattern.compile(DIRECTORY + "(\\d{18})-(\\d{18})");
 
@@ -85,7 +89,7 @@ record CheckpointObjects(ObjectStore objects) {
   /// Returns the entries of the checkpoint that ends with `last`.
   ///
   /// @throws DbException DATA_INTEGRITY if one of its objects is missing or corrupt, or
-  ///   OPERATION_UNSUPPORTED if a newer release wrote it
+  ///   OPERATION_UNSUPPORTED if it has another format
   SortedMap<String, byte[]> read(Name last) {
     SortedMap<String, byte[]> entries = new TreeMap<>();
     namesUpTo(last).forEach(name -> apply(name, entries));
@@ -95,6 +99,18 @@ record CheckpointObjects(ObjectStore objects) {
   /// Throws as [#read] does, but has only one object in memory at a time.
   void verify(Name last) {
     namesUpTo(last).forEach(name -> apply(name, new HashMap<>()));
+  }
+
+  /// Throws OPERATION_UNSUPPORTED if the latest checkpoint has another format. Damage is left to
+  /// [#read].
+  void requireSupported() {
+    try {
+      latest().ifPresent(last -> apply(last, new HashMap<>()));
+    } catch (DbException e) {
+      if (e.code() == ErrorCode.OPERATION_UNSUPPORTED) {
+        throw e;
+      }
+    }
   }
 
   /// Throws DATA_INTEGRITY if an object is missing.
@@ -126,7 +142,12 @@ record CheckpointObjects(ObjectStore objects) {
     } catch (IOException e) {
       throw damaged(name.key(), "is corrupt").causedBy(e);
     }
-    if (in.u8() != VERSION) {
+    int version = in.u8();
+    if (version < VERSION) {
+      throw FormatErrors.tooOld(
+          "the object store", "start that build on it, after its 'elanus recover' if etcd is lost");
+    }
+    if (version > VERSION) {
       throw DbException.withExactMessage(
           ErrorCode.OPERATION_UNSUPPORTED,
           "a newer release has written the metadata checkpoint; use that release");

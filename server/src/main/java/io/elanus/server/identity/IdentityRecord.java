@@ -8,7 +8,6 @@ import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.ClusterVersion;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// The identity in the metadata store. Persisted as JSON.
 ///
@@ -22,37 +21,33 @@ record IdentityRecord(long id, long generation, long confirmed, boolean keepsOrp
 
   /// Stands for metadata without an identity.
   static final IdentityRecord NONE =
-      new IdentityRecord(0, 0, 0, /* keepsOrphans= */ false, ClusterVersion.INITIAL);
+      new IdentityRecord(0, 0, 0, /* keepsOrphans= */ false, ClusterVersion.MINIMUM);
 
-  /// The stored form. Builds without cluster versions store the bare record. They refuse to start,
-  /// and print `id`, if it is not a number.
-  private record Envelope(String id, @Nullable IdentityRecord record) {}
+  /// The member that every version of the record has, and that is checked before the others.
+  private record Header(int version) {}
 
-  /// Throws OPERATION_UNSUPPORTED if the entry predates [ClusterVersion#INITIAL].
+  /// Throws OPERATION_UNSUPPORTED if the entry is below [ClusterVersion#MINIMUM].
   static IdentityRecord of(Optional<KeyValue> entry) {
     return entry.isEmpty() ? NONE : StoreCheck.decode(() -> decode(entry.get().value()));
   }
 
   /// Like [#of], for the value of the entry.
   static IdentityRecord decode(byte[] value) {
-    IdentityRecord record = WireJson.read(value, Envelope.class).record();
-    if (record == null || record.version < ClusterVersion.INITIAL) {
-      throw FormatErrors.tooOld(
-          "the metadata has a cluster version below " + ClusterVersion.INITIAL);
+    if (WireJson.read(value, Header.class).version() < ClusterVersion.MINIMUM) {
+      throw FormatErrors.tooOld("the metadata", "start that build on the same stores");
     }
-    return record;
+    return WireJson.read(value, IdentityRecord.class);
   }
 
   byte[] encode() {
-    return WireJson.write(
-        new Envelope("cluster version " + version + " requires a newer release", this));
+    return WireJson.write(this);
   }
 
   IdentityRecord requireSupported(int maxVersion) {
     if (version > maxVersion) {
       throw DbException.withExactMessage(
           ErrorCode.OPERATION_UNSUPPORTED,
-          "the data has cluster version %d, but this process supports only %d; start a newer release, without elanus.cluster.maxVersion"
+          "the data has cluster version %d, but this process supports only %d; start a newer release"
               .formatted(version, maxVersion));
     }
     return this;
@@ -74,6 +69,6 @@ record IdentityRecord(long id, long generation, long confirmed, boolean keepsOrp
   }
 
   StoreIdentity identity() {
-    return new StoreIdentity(id, generation, version >= ClusterVersion.ERAS);
+    return new StoreIdentity(id, generation);
   }
 }

@@ -149,17 +149,21 @@ public final class StoreCheck {
   CompletableFuture<Result> compare(Set<DataStore> stores) {
     return meta.get(IdentityRecord.KEY)
         .thenCompose(before ->
-            CompletableFuture.supplyAsync(() -> read(stores), blocking)
+            CompletableFuture.supplyAsync(() -> read(stores, before.isPresent()), blocking)
                 .thenCompose(identities ->
                     meta.get(IdentityRecord.KEY)
                         .thenCompose(after -> judge(stores, identities, before, after))));
   }
 
-  private Map<DataStore, StoreIdentity> read(Set<DataStore> stores) {
+  private Map<DataStore, StoreIdentity> read(Set<DataStore> stores, boolean hasMetadata) {
     Map<DataStore, StoreIdentity> found = new EnumMap<>(DataStore.class);
     if (stores.contains(DataStore.OBJECTS) && objects.get().exists(ObjectKeys.IDENTITY)) {
       String text = new String(objects.get().get(ObjectKeys.IDENTITY), StandardCharsets.US_ASCII);
       found.put(DataStore.OBJECTS, StoreIdentity.parse(text.strip()));
+      if (!hasMetadata && !standalone) {
+        // Only the checkpoint then shows the format, which a recovery must know before it writes.
+        new CheckpointObjects(objects.get()).requireSupported();
+      }
     }
     if (stores.contains(DataStore.WAL)) {
       wal.get().read().ifPresent(identity -> found.put(DataStore.WAL, identity));

@@ -17,10 +17,10 @@ final class StoredVersion implements ClusterVersionStore {
   private final MetaStore meta;
   private final int maxVersion;
   private final Supplier<CompletableFuture<Void>> round;
-  private volatile int current = ClusterVersion.INITIAL;
+  private volatile int current = ClusterVersion.MINIMUM;
 
   /// The version that the next round stores, unless the stored one is higher.
-  private volatile int wanted = ClusterVersion.INITIAL;
+  private volatile int wanted = ClusterVersion.MINIMUM;
 
   /// Creates a version that is not loaded yet.
   ///
@@ -52,15 +52,16 @@ final class StoredVersion implements ClusterVersionStore {
   }
 
   @Override
+  public int latest() {
+    return maxVersion;
+  }
+
+  @Override
   public CompletableFuture<List<String>> outdatedProcesses() {
-    if (maxVersion < ClusterVersion.LATEST) {
-      return CompletableFuture.completedFuture(
-          List.of("the coordinator has elanus.cluster.maxVersion=" + maxVersion));
-    }
     return Session.list(meta)
         .thenApply(members ->
             members.stream()
-                .filter(member -> member.maxVersion() < ClusterVersion.LATEST)
+                .filter(member -> member.maxVersion() < maxVersion)
                 .map(member ->
                     "the %s at %s supports only version %d"
                         .formatted(

@@ -1,6 +1,5 @@
 package io.elanus.server.management;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -117,7 +116,7 @@ public record NodeState(
   /// @param state `appending`, `acknowledging`, `queued` behind an earlier callback, or `callback`
   /// @param request id of the request that holds the locks
   /// @param keys the locked resource keys, as `DOMAIN:name`
-  /// @param progress the per-channel progress and the last error, named `way` in the JSON
+  /// @param progress the per-channel progress and the last error
   public record Broadcast(
       long id,
       String type,
@@ -125,7 +124,7 @@ public record NodeState(
       String request,
       long ageMs,
       List<String> keys,
-      @JsonProperty("way") Progress progress) {
+      Progress progress) {
     public Broadcast {
       keys = List.copyOf(keys);
     }

@@ -9,7 +9,6 @@ import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.trace.Tracer;
 import io.elanus.engine.storage.cache.BlockCache;
-import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session;
@@ -28,7 +27,6 @@ import io.elanus.server.rpc.TargetNode;
 import io.elanus.server.transport.PortConfig;
 import io.elanus.server.transport.PortServer;
 import io.elanus.wire.http.HttpReply;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.NodeService;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.status.WireStatus;
@@ -172,20 +170,11 @@ public final class ClusterNode extends ServerNode {
   private void checkFormats(StorageBackends storage) throws StartupException {
     int maxVersion = settings.cluster().maxVersion();
     // On a busy machine, a new JVM can take longer to connect than one request may last.
-    CompletableFuture<Integer> read = FormatCheck.verifyVersion(storage.meta(), maxVersion);
+    CompletableFuture<Void> read = FormatCheck.verifyVersion(storage.meta(), maxVersion);
     for (int attempt = 1; attempt < CONNECT_ATTEMPTS; attempt++) {
       read = read.exceptionallyCompose(_ -> FormatCheck.verifyVersion(storage.meta(), maxVersion));
     }
-    int version = await(read, "the metadata store");
-    if (!settings.server().forceStart()) {
-      await(FormatCheck.verifyHasIdentity(storage.meta()), "the metadata store");
-    }
-    if (version == ClusterVersion.INITIAL && roles.contains(Role.COORDINATOR)) {
-      ObjectStore objects = storage.objects();
-      await(
-          CompletableFuture.runAsync(() -> FormatCheck.verifySegments(objects), Runnable::run),
-          "the object store");
-    }
+    await(read, "the metadata store");
   }
 
   @Override

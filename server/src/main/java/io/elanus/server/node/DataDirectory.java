@@ -4,12 +4,8 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FormatErrors;
 import io.elanus.base.fs.LocalDirectory;
-import io.elanus.engine.segment.format.SegmentFormat;
-import io.elanus.engine.segment.format.SegmentObjects;
-import io.elanus.role.coord.segment.ObjectPaths;
 import io.elanus.server.config.StartupException;
 import io.elanus.wire.meta.ClusterVersion;
-import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -23,7 +19,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -81,7 +76,7 @@ public final class DataDirectory implements AutoCloseable {
     try {
       rejectForeignDirectory(root); // Before the lock file is left in it.
       rejectLinks(root);
-      rejectOldFormats(root);
+      rejectOldFormat(root);
       lockFile = root.toRealPath().resolve("LOCK");
       locks.values().removeIf(held -> !held.isValid());
       if (locks.containsKey(lockFile) && Files.exists(lockFile)) {
@@ -169,48 +164,19 @@ public final class DataDirectory implements AutoCloseable {
     LocalDirectory.force(root);
   }
 
-  /// Raising the version to the initial one did not rewrite the segments of earlier formats.
-  private static void rejectOldFormats(Path root) throws IOException, StartupException {
-    try {
-      int format = Files.exists(root.resolve("FORMAT")) ? readFormat(root) : ClusterVersion.LATEST;
-      File segments = root.resolve("objects").resolve(ObjectPaths.SEGMENTS).toFile();
-      // The first builds of the initial version create a directory with format 1, and raise that
-      // before they write data. A first start that failed leaves it there.
-      if (format < ClusterVersion.INITIAL && (segments.exists() || hasLogs(root))) {
-        throw FormatErrors.tooOld("it has format " + format);
-      }
-      if (format == ClusterVersion.INITIAL) {
-        rejectOldSegments(segments);
-      }
-    } catch (DbException e) {
+  /// Precedes the lock, so that the directory stays exactly as it is.
+  private static void rejectOldFormat(Path root) throws IOException, StartupException {
+    if (Files.exists(root.resolve("FORMAT")) && readFormat(root) < ClusterVersion.MINIMUM) {
+      DbException error = FormatErrors.tooOld("data directory " + root, "start that build on it");
       throw new StartupException(
-          "data directory " + root + " is not supported: " + e.getMessage(), e);
-    }
-  }
-
-  private static boolean hasLogs(Path root) {
-    File[] logs = root.resolve("wal").toFile().listFiles(File::isDirectory);
-    return logs != null && Stream.of(logs).anyMatch(log -> !log.getName().equals(LOST_AND_FOUND));
-  }
-
-  private static void rejectOldSegments(File directory) {
-    for (File file : Objects.requireNonNullElse(directory.listFiles(), new File[0])) {
-      if (!file.getName().equals(SegmentFormat.MANIFEST)) {
-        rejectOldSegments(file);
-        continue;
-      }
-      try {
-        SegmentObjects.requireSupported(file.getPath(), Files.readAllBytes(file.toPath()));
-      } catch (IOException e) {
-        // Damage to one segment must not keep the server from starting; its readers report it.
-      }
+          error.getMessage() + ". To start empty, choose another directory with --data", error);
     }
   }
 
   private static int checkFormat(Path root) throws StartupException {
     try {
       if (!Files.exists(root.resolve("FORMAT"))) {
-        writeFormat(root, ClusterVersion.INITIAL);
+        writeFormat(root, ClusterVersion.MINIMUM);
       }
       return readFormat(root);
     } catch (IOException e) {
@@ -223,7 +189,8 @@ public final class DataDirectory implements AutoCloseable {
     try {
       // Latin-1 decodes any bytes, so that damage is not reported as an I/O error.
       int format = Integer.parseInt(Files.readString(file, StandardCharsets.ISO_8859_1).strip());
-      if (format > ClusterVersion.LATEST) {
+      // The identity in the metadata decides whether a server supports the version of tests.
+      if (format > ClusterVersion.LATEST && format != ClusterVersion.TESTING) {
         throw new StartupException(
             "data directory %s has format %d, this version reads up to %d; start it with the newer version that wrote it"
                 .formatted(root, format, ClusterVersion.LATEST),

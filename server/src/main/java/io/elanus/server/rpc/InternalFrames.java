@@ -66,9 +66,6 @@ final class InternalFrames {
   private static final int SUCCESS = 0;
   private static final int FAILURE = 1;
 
-  /// An explained success without the step, to or from an older node.
-  private static final int CONDITIONS = 2;
-
   private static final int EXPLAINED = 3;
   private static final int FLAG_INPUT_ERROR = 1;
   private static final int FLAG_RETRIABLE = 2;
@@ -76,12 +73,9 @@ final class InternalFrames {
   private static final int FLAG_REASON = 8;
   private static final long NO_DEADLINE = -1;
 
-  /// The gRPC header that asks for an explained success. Older nodes ignore it.
+  /// The gRPC header that asks for an explained success.
   static final Metadata.Key<String> EXPLAIN =
       Metadata.Key.of("elanus-explain", Metadata.ASCII_STRING_MARSHALLER);
-
-  /// The value of [#EXPLAIN] from a caller that can read steps.
-  static final String WITH_STEPS = "steps";
 
   private InternalFrames() {}
 
@@ -165,14 +159,12 @@ final class InternalFrames {
   }
 
   /// Writes an explained success if `span` is recorded, and a plain one otherwise.
-  static ByteBuffer writeResponse(Object body, Class<?> type, Span span, boolean withSteps) {
+  static ByteBuffer writeResponse(Object body, Class<?> type, Span span) {
     if (!(span instanceof RecordedSpan recorded)) {
       return writeResponse(body, type);
     }
-    ByteWriter out = new ByteWriter(256).u8(withSteps ? EXPLAINED : CONDITIONS);
-    if (withSteps) {
-      writeStep(out, recorded.snapshot());
-    }
+    ByteWriter out = new ByteWriter(256).u8(EXPLAINED);
+    writeStep(out, recorded.snapshot());
     List<FilterProfile.Entry> entries = recorded.filterProfile().entries();
     out.varint(entries.size());
     entries.forEach(e -> out.string(e.condition()).string(e.method()).i64(e.rows()).i64(e.bytes()));
@@ -251,10 +243,8 @@ final class InternalFrames {
   static InternalBody readResponse(ByteBuffer frame, Span span) {
     ByteReader in = reader(frame);
     int status = in.u8();
-    if ((status == EXPLAINED || status == CONDITIONS) && span instanceof RecordedSpan recorded) {
-      if (status == EXPLAINED) {
-        recorded.attach(readStep(in));
-      }
+    if (status == EXPLAINED && span instanceof RecordedSpan recorded) {
+      recorded.attach(readStep(in));
       for (int remaining = in.count(); remaining > 0; remaining--) {
         recorded.filterProfile().add(in.string(), in.string(), in.i64(), in.i64());
       }

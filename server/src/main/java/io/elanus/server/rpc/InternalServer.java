@@ -84,7 +84,6 @@ public final class InternalServer {
     private final Object service;
     private final ServerCall<ByteBuffer, ByteBuffer> call;
     private final boolean isExplained;
-    private final boolean withSteps;
     private final Cancellation cancellation = new Cancellation();
     private final Reservation memory = requests.open("the request");
 
@@ -103,8 +102,6 @@ public final class InternalServer {
         ServerCall<ByteBuffer, ByteBuffer> call,
         Metadata headers) {
       this.isExplained = endpoint.isRead() && headers.containsKey(InternalFrames.EXPLAIN);
-      this.withSteps =
-          isExplained && InternalFrames.WITH_STEPS.equals(headers.get(InternalFrames.EXPLAIN));
       this.endpoint = endpoint;
       this.service = service;
       this.call = call;
@@ -133,7 +130,7 @@ public final class InternalServer {
                 try {
                   recorded.end();
                   if (!cancellation.isCancelled()) {
-                    send(call, encodeResponse(endpoint, response, recorded, withSteps, fault));
+                    send(call, encodeResponse(endpoint, response, recorded, fault));
                   }
                 } finally {
                   closed.thenRun(memory::close);
@@ -210,11 +207,7 @@ public final class InternalServer {
   /// Encodes the response or the failure. Never throws, because a caller without a deadline would
   /// then wait forever.
   private static <R> ByteBuffer encodeResponse(
-      Endpoint<?, R> endpoint,
-      @Nullable R response,
-      Span recorded,
-      boolean withSteps,
-      @Nullable Throwable fault) {
+      Endpoint<?, R> endpoint, @Nullable R response, Span recorded, @Nullable Throwable fault) {
     if (fault != null) {
       return InternalFrames.writeFailure(fault);
     }
@@ -222,8 +215,7 @@ public final class InternalServer {
       return InternalFrames.writeResponse(
           Objects.requireNonNull(response, () -> endpoint.name() + " returned null"),
           endpoint.response(),
-          recorded,
-          withSteps);
+          recorded);
     } catch (RuntimeException e) {
       return InternalFrames.writeFailure(
           DbException.unexpected(endpoint.name() + ": cannot serialize the response: " + e, e));

@@ -170,7 +170,7 @@ public final class RpcConnection implements AutoCloseable {
   private static Metadata headers(CallContext context) {
     Metadata headers = new Metadata();
     if (context.span().filterProfile() != null) {
-      headers.put(InternalFrames.EXPLAIN, InternalFrames.WITH_STEPS);
+      headers.put(InternalFrames.EXPLAIN, "true");
     }
     return headers;
   }

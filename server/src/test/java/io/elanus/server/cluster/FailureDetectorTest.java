@@ -59,7 +59,7 @@ final class FailureDetectorTest {
   /// The pairs of a caller's and a callee's address whose packets are dropped.
   private final Set<List<String>> cuts = new HashSet<>();
 
-  private final Set<String> oldReleases = new HashSet<>();
+  private final Set<String> unprobed = new HashSet<>();
   private final List<Node> nodes = new ArrayList<>();
   private final Node leader = new Node("leader", Role.COORDINATOR);
   private final Node streamA = new Node("stream-a", Role.STREAMING_NODE);
@@ -232,7 +232,7 @@ final class FailureDetectorTest {
       return scheduler
           .delay(Duration.ofMillis(1))
           .thenCompose(_ ->
-              oldReleases.contains(callee)
+              unprobed.contains(callee)
                   ? CompletableFuture.failedFuture(DbException.of(ErrorCode.UNIMPLEMENTED))
                   : CompletableFuture.completedFuture(Done.INSTANCE));
     }
@@ -274,7 +274,7 @@ final class FailureDetectorTest {
   @Test
   void healthyClusterWritesNothingAndSendsOneProbePerSecondAndProcess() {
     for (int i = 0; i < 100; i++) {
-      oldReleases.add("old-" + i);
+      unprobed.add("old-" + i);
       addPassive("old-" + i, Role.QUERY_NODE);
     }
     long revision = revision();
@@ -527,7 +527,7 @@ final class FailureDetectorTest {
   }
 
   @Test
-  void leaderRequestsTheEvictionOfAnEarlierRelease() {
+  void leaderRequestsTheEvictionOfAProcessThatDoesNotWithdraw() {
     threads.advance(LONG);
     Session old = addPassive("old", Role.STREAMING_NODE);
     Membership members = new Membership(meta, threads, threads.loop("members", 64), leader);

@@ -34,10 +34,10 @@ import io.elanus.testkit.TestThreads;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.SegmentMeta;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,7 +49,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
-import java.util.zip.CRC32C;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -374,58 +374,44 @@ final class StoreGuardTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "{'id':1,'generation':2,'confirmed':2}",
-        "{'id':'text','record':{'id':1,'generation':2,'confirmed':2,'version':2}}"
+        "{'id':1,'generation':2,'confirmed':2,'version':4}",
+        "{'id':'text','record':{'id':1,'generation':2,'confirmed':2,'version':4}}"
       })
   void refusesEarlierClusterVersionsEvenIfForced(String json) {
     put(IdentityRecord.KEY, json.replace('\'', '"'));
 
     assertThatThrownBy(() -> start("elanus.storage.forceStart"))
-        .hasMessageContainingAll("cluster version below 3", "elanus migrate");
+        .hasMessageContainingAll("development build", "elanus export");
     assertThat(threads.await(meta.get(IdentityRecord.KEY)).orElseThrow().modRevision())
         .isEqualTo(threads.await(meta.range(KeyRange.ALL)).revision());
     assertThat(objects.list("")).isEmpty();
   }
 
   @Test
-  void refusesMetadataThatPredatesIdentities() {
-    threads.await(FormatCheck.verifyHasIdentity(meta));
-    put("coord/term", "1");
+  void keepsTheVersionUntilItIsRaisedAndThenRefusesAnEarlierRelease() {
+    start().close();
+    StoreGuard upgraded = start("elanus.test.unreleasedClusterVersion");
+    assertThat(upgraded.version().current()).isEqualTo(ClusterVersion.LATEST);
 
-    assertThatThrownBy(() -> threads.await(FormatCheck.verifyHasIdentity(meta)))
-        .hasMessageContainingAll("without a store identity", "elanus migrate");
+    threads.await(upgraded.version().raise(), Duration.ofSeconds(1));
+
+    assertThat(upgraded.version().current()).isEqualTo(ClusterVersion.TESTING);
+    upgraded.close();
+    assertThatThrownBy(this::start).hasMessageContaining("start a newer release");
   }
 
   @Test
-  void refusesIntactSegmentsOfEarlierFormats() {
-    ByteBuffer manifest = ByteBuffer.allocate(12).order(ByteOrder.LITTLE_ENDIAN);
-    manifest.put("ELSM".getBytes(StandardCharsets.US_ASCII)).putInt(3);
-    objects.put(SEGMENT, manifest.array());
-    FormatCheck.verifySegments(objects);
+  void refusesTheBucketOfADevelopmentBuildWithoutItsMetadata() throws IOException {
+    objects.put(
+        ObjectKeys.IDENTITY, new StoreIdentity(7, 1).toString().getBytes(StandardCharsets.UTF_8));
+    ByteArrayOutputStream checkpoint = new ByteArrayOutputStream();
+    try (GZIPOutputStream gzip = new GZIPOutputStream(checkpoint)) {
+      gzip.write(/* version */ 1);
+    }
+    objects.put(new CheckpointObjects.Name(1, 1).key(), checkpoint.toByteArray());
 
-    CRC32C crc = new CRC32C();
-    crc.update(manifest.array(), 0, 8);
-    objects.put(SEGMENT, manifest.putInt((int) crc.getValue()).array());
-
-    assertThatThrownBy(() -> FormatCheck.verifySegments(objects))
-        .hasMessageContainingAll(SEGMENT, "development build");
-  }
-
-  @Test
-  void identityGainsAChecksumWhenTheVersionIsRaised() {
-    put(
-        IdentityRecord.KEY,
-        new String(
-            new IdentityRecord(7, 1, 0, /* keepsOrphans= */ false, ClusterVersion.INITIAL).encode(),
-            StandardCharsets.UTF_8));
-    StoreGuard guard = start();
-    assertThat(guard.version().current()).isEqualTo(ClusterVersion.INITIAL);
-    assertThat(storedIdentity()).matches("0{15}7-[0-9]+");
-
-    threads.await(guard.version().raise(), Duration.ofSeconds(1));
-
-    assertThat(guard.version().current()).isEqualTo(ClusterVersion.LATEST);
-    assertThat(storedIdentity()).matches("[0-9a-f]{8}-0{15}7-[0-9]+");
+    assertThatThrownBy(this::start).hasMessageContainingAll("development build", "elanus export");
+    assertThat(objects.list("")).hasSize(2);
   }
 
   private String storedIdentity() {
@@ -449,8 +435,7 @@ final class StoreGuardTest {
     }
 
     StoreIdentity own = StoreIdentity.parse(intact);
-    StoreIdentity foreign =
-        new StoreIdentity(own.id() ^ 1, own.generation(), /* hasChecksum= */ true);
+    StoreIdentity foreign = new StoreIdentity(own.id() ^ 1, own.generation());
     objects.put(ObjectKeys.IDENTITY, foreign.toString().getBytes(StandardCharsets.US_ASCII));
     assertThatThrownBy(check()::findStoreWithoutIdentity)
         .hasMessageContaining("different deployments");

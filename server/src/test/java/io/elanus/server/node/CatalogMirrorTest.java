@@ -79,14 +79,7 @@ class CatalogMirrorTest {
             new CollectionMeta.Options(ConsistencyLevel.BOUNDED, Map.of()),
             HybridTs.ZERO,
             HybridTs.ZERO);
-    return new CollectionView(
-        meta,
-        List.of(),
-        Map.of(),
-        denial,
-        fence,
-        /* clusterVersion= */ 1,
-        /* awaitsRestore= */ false);
+    return new CollectionView(meta, List.of(), Map.of(), denial, fence, /* awaitsRestore= */ false);
   }
 
   private void fill(Duration duration) {

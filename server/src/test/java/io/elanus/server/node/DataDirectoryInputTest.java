@@ -26,7 +26,7 @@ class DataDirectoryInputTest {
   void createDirectories() throws IOException {
     data = Files.createDirectory(temp.resolve("data"));
     outside = Files.createDirectory(temp.resolve("outside"));
-    Files.writeString(data.resolve("FORMAT"), "3\n");
+    Files.writeString(data.resolve("FORMAT"), ClusterVersion.LATEST + "\n");
   }
 
   private void link(String name, Path target) throws IOException {
@@ -51,20 +51,6 @@ class DataDirectoryInputTest {
       Files.delete(data.resolve(name));
     }
     assertThat(outside).isEmptyDirectory();
-  }
-
-  @Test
-  void acceptsALowFormatOnlyWithoutData() throws IOException {
-    Files.writeString(data.resolve("FORMAT"), "1\n");
-    for (String name : List.of("wal/by-dev-rootcoord-dml_0", "objects/segments")) {
-      Path directory = Files.createDirectories(data.resolve(name));
-      assertRejected("development build");
-      Files.delete(directory);
-    }
-
-    Elanus.start(data).close();
-
-    assertThat(data.resolve("FORMAT")).hasContent(ClusterVersion.LATEST + "\n");
   }
 
   @Test

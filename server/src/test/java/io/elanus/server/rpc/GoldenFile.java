@@ -7,17 +7,22 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// An append-only file of encoded records, one per line: the name of a format, a tab, the encoding.
+/// The encoded records of one cluster version, one per line: the name of a format, a tab, the
+/// encoding.
 final class GoldenFile {
   private static final int SAMPLES_PER_FORMAT = 200;
   private static final Set<Object> DEFAULTS = Set.of(0, 0L, 0f, 0d, false, "", List.of(), Map.of());
@@ -33,13 +38,9 @@ final class GoldenFile {
   private final Path path;
   private final Map<String, Format> formats;
 
-  GoldenFile(String name, Map<String, Format> formats) {
-    this.path = Path.of("src/test/golden", name);
+  GoldenFile(Path path, Map<String, Format> formats) {
+    this.path = path;
     this.formats = new TreeMap<>(formats);
-  }
-
-  Set<String> formatNames() {
-    return formats.keySet();
   }
 
   Format format(Line line) {
@@ -56,47 +57,58 @@ final class GoldenFile {
     return lines;
   }
 
-  /// Appends samples of the formats, record components and enum constants that no line covers yet.
-  void appendMissing() throws IOException, ReflectiveOperationException {
+  /// Returns the formats, record components and enum constants that no line covers.
+  Set<String> missing() throws IOException, ReflectiveOperationException {
     Set<Object> covered = new HashSet<>();
     for (Line line : lines()) {
       covered.add(line.name());
       collect(format(line).decode().apply(line.encoded()), covered);
     }
-    List<String> added = new ArrayList<>();
+    Set<Object> missing = new HashSet<>();
     for (Map.Entry<String, Format> entry : formats.entrySet()) {
-      List<Candidate> candidates = candidates(entry.getKey(), entry.getValue());
+      samples(entry.getKey(), entry.getValue()).forEach(sample -> missing.addAll(sample.covers()));
+    }
+    missing.removeAll(covered);
+    return missing.stream().map(String::valueOf).collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /// Creates the file with samples that leave nothing [#missing]. They are chosen greedily, by most
+  /// new coverage.
+  void create() throws IOException, ReflectiveOperationException {
+    Set<Object> covered = new HashSet<>();
+    List<String> lines = new ArrayList<>();
+    for (Map.Entry<String, Format> entry : formats.entrySet()) {
+      Function<Object, String> encode = entry.getValue().encode();
+      List<Sample> samples = samples(entry.getKey(), entry.getValue());
+      Map<Sample, Integer> lengths = new IdentityHashMap<>();
+      samples.forEach(sample -> lengths.put(sample, encode.apply(sample.value()).length()));
+      samples.sort(Comparator.comparing(lengths::get)); // The shortest wins a tie.
       while (true) {
-        candidates.forEach(candidate -> candidate.covers().removeAll(covered));
-        Candidate best = candidates.stream().min(Candidate.BEST_FIRST).orElseThrow();
+        samples.forEach(sample -> sample.covers().removeAll(covered));
+        Sample best = Collections.max(samples, Comparator.comparingInt(s -> s.covers().size()));
         if (!covered.addAll(best.covers())) {
           break;
         }
-        added.add(entry.getKey() + "\t" + best.encoded());
+        lines.add(entry.getKey() + "\t" + encode.apply(best.value()));
       }
     }
-    Files.write(path, added, StandardOpenOption.APPEND);
+    Files.write(path, lines, StandardOpenOption.CREATE_NEW);
   }
 
-  /// An encoded sample and the record types, components and enum constants that it exercises.
-  /// Samples are chosen greedily, by most new coverage.
-  private record Candidate(String encoded, Set<Object> covers) {
-    static final Comparator<Candidate> BEST_FIRST =
-        Comparator.<Candidate>comparingInt(candidate -> -candidate.covers().size())
-            .thenComparingInt(candidate -> candidate.encoded().length());
-  }
+  /// A value and the record types, components and enum constants that it exercises.
+  private record Sample(Object value, Set<Object> covers) {}
 
-  private static List<Candidate> candidates(String name, Format format)
+  private static List<Sample> samples(String name, Format format)
       throws ReflectiveOperationException {
-    RandomRecords samples = new RandomRecords(name.hashCode());
-    List<Candidate> candidates = new ArrayList<>();
+    RandomRecords random = new RandomRecords(name.hashCode());
+    List<Sample> samples = new ArrayList<>();
     for (int i = 0; i < SAMPLES_PER_FORMAT; i++) {
-      Object value = format.sample().apply(samples);
+      Object value = format.sample().apply(random);
       Set<Object> covers = new HashSet<>(Set.of(name));
       collect(value, covers);
-      candidates.add(new Candidate(format.encode().apply(value), covers));
+      samples.add(new Sample(value, covers));
     }
-    return candidates;
+    return samples;
   }
 
   /// Adds the record types, non-default components and enum constants that occur in `value` to
@@ -125,6 +137,10 @@ final class GoldenFile {
       }
       case null, default -> {}
     }
+  }
+
+  Path path() {
+    return path;
   }
 
   @Override

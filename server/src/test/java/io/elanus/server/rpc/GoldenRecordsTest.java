@@ -3,6 +3,7 @@ package io.elanus.server.rpc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elanus.base.bytes.Sha256;
 import io.elanus.server.rpc.GoldenFile.Format;
 import io.elanus.server.rpc.GoldenFile.Line;
 import io.elanus.wire.codec.WireJson;
@@ -11,27 +12,32 @@ import io.elanus.wire.message.MessageCodec;
 import io.elanus.wire.message.MessageHeader;
 import io.elanus.wire.message.MessageType;
 import io.elanus.wire.message.WalMessage;
+import io.elanus.wire.meta.ClusterVersion;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/// Checks that records encoded by earlier builds decode without loss. Java names are part of the
-/// formats and unknown JSON members are ignored, so a rename would otherwise lose data silently.
-/// See docs/internals/format/README.md for how to change a format.
+/// Checks that the records of each supported cluster version decode without loss, that none changes
+/// without a new version, and that released versions are frozen. Java names are part of the formats
+/// and unknown JSON members are ignored, so a rename would otherwise lose data silently. See
+/// docs/internals/format/README.md for how to change a format.
 class GoldenRecordsTest {
   private static final JsonMapper JSON = JsonMapper.builder().build();
+  private static final Path GOLDEN = Path.of("src/test/golden");
 
   /// The storage location and class of every stored JSON record. Classes are given by name because
   /// many are not public.
@@ -48,7 +54,6 @@ class GoldenRecordsTest {
       catalog/load wire.meta.LoadMeta
       catalog/partition-drop role.coord.catalog.Catalog$PartitionDrop
       catalog/privilege-group wire.meta.PrivilegeGroupMeta
-      catalog/replication wire.meta.ReplicateConfig
       catalog/replication-state wire.meta.ReplicationState
       catalog/resource-group wire.meta.ResourceGroupMeta
       catalog/role wire.meta.RoleMeta
@@ -79,18 +84,33 @@ class GoldenRecordsTest {
       streaming/state role.streaming.shard.ChannelState$Snapshot
       """;
 
-  static List<GoldenFile> files() throws ClassNotFoundException {
+  private static List<GoldenFile> filesOf(int version) throws ClassNotFoundException {
+    Path directory = GOLDEN.resolve("version-" + version);
     return List.of(
-        new GoldenFile("stored-records.tsv", storedRecords()),
-        new GoldenFile("wal-messages.tsv", walMessages()),
-        new GoldenFile("internal-calls.tsv", internalCalls()));
+        new GoldenFile(directory.resolve("stored-records.tsv"), storedRecords()),
+        new GoldenFile(directory.resolve("wal-messages.tsv"), walMessages()),
+        new GoldenFile(directory.resolve("internal-calls.tsv"), internalCalls()));
   }
 
+  static List<GoldenFile> latestFiles() throws ClassNotFoundException {
+    return filesOf(ClusterVersion.LATEST);
+  }
+
+  static List<GoldenFile> files() throws ClassNotFoundException {
+    List<GoldenFile> files = new ArrayList<>();
+    for (int version = ClusterVersion.MINIMUM; version <= ClusterVersion.LATEST; version++) {
+      files.addAll(filesOf(version));
+    }
+    return files;
+  }
+
+  /// Fails if the files exist, so that a change of format cannot keep its version.
   @BeforeAll
-  static void appendOnRequest() throws Exception {
-    if (Boolean.getBoolean("elanus.golden.append")) {
-      for (GoldenFile file : files()) {
-        file.appendMissing();
+  static void createOnRequest() throws Exception {
+    if (Boolean.getBoolean("elanus.golden.create")) {
+      for (GoldenFile file : latestFiles()) {
+        Files.createDirectories(file.path().getParent());
+        file.create();
       }
     }
   }
@@ -113,13 +133,59 @@ class GoldenRecordsTest {
   }
 
   @ParameterizedTest
-  @MethodSource("files")
-  void everyFormatHasAGoldenRecord(GoldenFile file) throws Exception {
-    Set<String> missing = new TreeSet<>(file.formatNames());
-    file.lines().forEach(line -> missing.remove(line.name()));
-    assertThat(missing)
-        .as("missing from %s; run this test once with -Delanus.golden.append=true", file)
+  @MethodSource("latestFiles")
+  @Tag("full") // A few samples would miss components.
+  void nothingIsAddedWithoutANewVersion(GoldenFile file) throws Exception {
+    assertThat(file.missing())
+        .as("missing from %s; add a cluster version (see docs/internals/format/README.md)", file)
         .isEmpty();
+  }
+
+  /// A release is a heading of the changelog with a date. Its line in `releases.tsv` has its
+  /// cluster version and the digest of that version's files.
+  @Test
+  void releasedVersionsAreFrozen() throws Exception {
+    Map<String, String[]> frozen = new HashMap<>();
+    for (String line : Files.readAllLines(GOLDEN.resolve("releases.tsv"))) {
+      if (!line.startsWith("#")) {
+        String[] columns = line.split("\t", -1);
+        frozen.put(columns[0], columns);
+      }
+    }
+    List<String> releases =
+        Pattern.compile("(?m)^## (\\S+) - \\d{4}-")
+            .matcher(Files.readString(Path.of("../CHANGELOG.md")))
+            .results()
+            .map(heading -> heading.group(1))
+            .toList();
+    assertThat(frozen.keySet())
+        .as(
+            "releases.tsv; the line of a new release ends with %d and %s",
+            ClusterVersion.LATEST, digestOf(ClusterVersion.LATEST))
+        .containsAll(releases);
+
+    for (String[] release : frozen.values()) {
+      int version = Integer.parseInt(release[1]);
+      assertThat(version)
+          .as("the cluster version of %s, which must stay supported", release[0])
+          .isBetween(ClusterVersion.MINIMUM, ClusterVersion.LATEST);
+      assertThat(digestOf(version))
+          .as("the files of version %d, which %s has frozen", version, release[0])
+          .isEqualTo(release[2]);
+    }
+    if (frozen.isEmpty()) {
+      assertThat(ClusterVersion.MINIMUM)
+          .as("the minimum, which rises with the latest version until the first release")
+          .isEqualTo(ClusterVersion.LATEST);
+    }
+  }
+
+  private static String digestOf(int version) throws Exception {
+    List<String> lines = new ArrayList<>();
+    for (GoldenFile file : filesOf(version)) {
+      lines.addAll(Files.readAllLines(file.path()));
+    }
+    return Sha256.hex(String.join("\n", lines).getBytes(UTF_8));
   }
 
   record Extended(long rows, long bytes) {}

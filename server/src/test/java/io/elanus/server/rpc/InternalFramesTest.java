@@ -242,16 +242,14 @@ class InternalFramesTest {
     remote.filterProfile().add("a > 1", "scan", 3, 24);
     remote.end();
 
-    for (boolean withSteps : List.of(true, false)) {
-      RecordedSpan caller = RecordedSpan.begin("caller", SystemClock.INSTANCE, Span.NONE);
-      ByteBuffer frame = InternalFrames.writeResponse("body", String.class, remote, withSteps);
+    RecordedSpan caller = RecordedSpan.begin("caller", SystemClock.INSTANCE, Span.NONE);
+    ByteBuffer frame = InternalFrames.writeResponse("body", String.class, remote);
 
-      assertThat(InternalFrames.readResponse(frame, caller).decode(String.class)).isEqualTo("body");
-      assertThat(caller.filterProfile().entries()).isEqualTo(remote.filterProfile().entries());
-      assertThat(caller.snapshot().steps())
-          .usingRecursiveComparison()
-          .ignoringFieldsMatchingRegexes(".*startUs")
-          .isEqualTo(withSteps ? List.of(remote.snapshot()) : List.of());
-    }
+    assertThat(InternalFrames.readResponse(frame, caller).decode(String.class)).isEqualTo("body");
+    assertThat(caller.filterProfile().entries()).isEqualTo(remote.filterProfile().entries());
+    assertThat(caller.snapshot().steps())
+        .usingRecursiveComparison()
+        .ignoringFieldsMatchingRegexes(".*startUs")
+        .isEqualTo(List.of(remote.snapshot()));
   }
 }

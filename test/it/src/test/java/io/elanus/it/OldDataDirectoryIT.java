@@ -12,6 +12,7 @@ import io.elanus.it.support.RestClient;
 import io.elanus.server.embedded.Elanus;
 import io.elanus.server.node.DataDirectory;
 import io.elanus.server.repair.Inspection;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.proto.newer.RestoreSnapshotRequest;
 import io.elanus.wire.proto.newer.RestoreSnapshotResponse;
 import io.elanus.wire.proto.newer.SnapshotsGrpc;
@@ -33,6 +34,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import java.util.zip.ZipEntry;
@@ -45,30 +47,29 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/// Tests backward compatibility: a data directory left by an earlier build after SIGKILL must open
-/// and return the recorded results. `write_data_directory.py` generated the fixtures and describes
-/// their content.
+/// Tests backward compatibility: a data directory of each supported cluster version, left after
+/// SIGKILL, must open and return the recorded results. `write_data_directory.py` generated the
+/// fixtures and describes their content.
 @Timeout(180)
 @Tag("full")
 class OldDataDirectoryIT {
   private static final JsonMapper JSON = JsonMapper.builder().build();
   private static final List<String> COLLECTIONS = List.of("vectors", "scalars", "history");
   private static final long VECTOR_INDEX_MAGIC = 0x58444956_4E414C45L;
-  private static final int RETIRED_KIND = 12;
+  private static final int UNKNOWN_KIND = 12;
   private static final int CLUSTERED_KIND = 13;
 
   private final Logger rootLogger = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
   private final ListAppender<ILoggingEvent> warnings = new ListAppender<>();
 
-  static List<Path> fixtures() throws IOException {
-    try (Stream<Path> directories = Files.list(Path.of("src/test/golden"))) {
-      return directories.filter(Files::isDirectory).sorted().toList();
-    }
+  static List<Path> fixtures() {
+    return IntStream.rangeClosed(ClusterVersion.MINIMUM, ClusterVersion.LATEST)
+        .mapToObj(version -> Path.of("src/test/golden/version-" + version))
+        .toList();
   }
 
   @BeforeEach
@@ -124,10 +125,10 @@ class OldDataDirectoryIT {
   }
 
   @Test
-  void retiredIndexIsRebuiltAndItsFileDeleted(@TempDir Path data) throws Exception {
-    Path fixture = Path.of("src/test/golden/version-3");
+  void unreadableIndexIsRebuiltAndItsFileDeleted(@TempDir Path data) throws Exception {
+    Path fixture = fixtures().getFirst();
     unzip(fixture.resolve("data.zip"), data);
-    List<Path> retired = new ArrayList<>();
+    List<Path> unreadable = new ArrayList<>();
     try (Stream<Path> files = Files.walk(data.resolve("objects/indexes"))) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
         ByteBuffer header =
@@ -135,35 +136,32 @@ class OldDataDirectoryIT {
         if (header.getLong(0) == VECTOR_INDEX_MAGIC && header.getInt(12) == CLUSTERED_KIND) {
           int checksumOffset = 56 + 24 * header.getInt(52);
           CRC32C crc = new CRC32C();
-          crc.update(header.putInt(12, RETIRED_KIND).array(), 0, checksumOffset);
+          crc.update(header.putInt(12, UNKNOWN_KIND).array(), 0, checksumOffset);
           Files.write(file, header.putInt(checksumOffset, (int) crc.getValue()).array());
-          retired.add(file);
+          unreadable.add(file);
         }
       }
     }
-    assertThat(retired).isNotEmpty();
+    assertThat(unreadable).isNotEmpty();
 
     try (Elanus db = start(data, /* authorization= */ true)) {
-      while (retired.stream().anyMatch(Files::exists)) {
+      while (unreadable.stream().anyMatch(Files::exists)) {
         replayReads(fixture, db);
       }
       replayReads(fixture, db);
     }
   }
 
-  /// The archive has format 1. A later build could raise that to 3 without rewriting the segments.
-  @ParameterizedTest
-  @ValueSource(ints = {1, 2, 3})
-  void directoryOfADevelopmentBuildIsRefusedAndUntouched(int format, @TempDir Path data)
-      throws Exception {
+  /// The archive has cluster version 4.
+  @Test
+  void directoryOfADevelopmentBuildIsRefusedAndUntouched(@TempDir Path data) throws Exception {
     unzip(Path.of("src/test/golden/unsupported.zip"), data);
-    Files.writeString(data.resolve("FORMAT"), format + "\n");
     Files.delete(data.resolve("LOCK"));
     Map<Path, String> before = contentsOf(data);
 
     assertThatThrownBy(
             () -> Elanus.start(data, Map.of("elanus.storage.forceStart", "true")).close())
-        .hasMessageContainingAll("development build", "export")
+        .hasMessageContainingAll("development build", "elanus export", "elanus import", "--data")
         .hasMessageNotContaining("corrupt");
     assertThatThrownBy(() -> DataDirectory.openExisting(data).close())
         .hasMessageContaining("development build");

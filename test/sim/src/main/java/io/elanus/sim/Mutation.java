@@ -19,6 +19,7 @@ import io.elanus.wire.message.MessageHeader;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.message.WriteHeader;
 import io.elanus.wire.message.WriteReceipt;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.LoadModes;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import io.elanus.wire.service.DataNodeService.Compact;
@@ -448,7 +449,9 @@ enum Mutation {
     Session.Member member = WireJson.read(put.value(), Session.Member.class);
     return new Put(
         put.key(),
-        WireJson.write(new Session.Member(member.node(), member.roles(), member.address())),
+        WireJson.write(
+            new Session.Member(
+                member.node(), member.roles(), member.address(), ClusterVersion.TESTING)),
         put.lease());
   }
 

@@ -137,14 +137,22 @@ final class RecoveryDrills {
         () ->
             client.proxy().read(client.context(), CatalogService.clusterVersion(/* raise= */ true));
     for (String host : cluster.hosts()) {
+      // A coordinator that has not been upgraded knows no higher version, and so succeeds.
       check(
-          await("a premature raise", () -> raise.get().handle((_, failure) -> failure != null)),
+          await(
+              "a premature raise",
+              () ->
+                  raise
+                      .get()
+                      .handle((status, failure) ->
+                          failure != null || status.version() == ClusterVersion.LATEST)),
           "the version was raised before the upgrade of " + host);
       CompletableFuture<?> upgraded = cluster.upgrade(host);
       await("the upgrade of " + host, () -> upgraded.thenApply(_ -> true));
     }
     check(
-        await("the raise", raise).version() == ClusterVersion.LATEST, "the version was not raised");
+        await("the raise", raise).version() == ClusterVersion.TESTING,
+        "the version was not raised");
     undrop(/* untilNanos= */ 0);
   }
 

@@ -254,7 +254,7 @@ final class SimCluster implements Deployment {
                 identity.peers().apply(machine),
                 _ -> SimModel.INSTANCE),
             storage,
-            slot.isUpgraded ? NodeSettings.bind(Settings.of(SETTINGS)) : settings,
+            slot.isUpgraded ? upgradedSettings() : settings,
             id,
             slot.roles,
             network.connectorOf(machine),
@@ -314,6 +314,12 @@ final class SimCluster implements Deployment {
   CompletableFuture<?> upgrade(String host) {
     slot(host).isUpgraded = true;
     return restart(slot(host));
+  }
+
+  private static NodeSettings upgradedSettings() {
+    Map<String, String> upgraded = new TreeMap<>(SETTINGS);
+    upgraded.put("elanus.test.unreleasedClusterVersion", "true");
+    return NodeSettings.bind(Settings.of(upgraded));
   }
 
   private CompletableFuture<Void> restart(Slot slot) {

@@ -3,7 +3,6 @@ package io.elanus.sim;
 import io.elanus.base.random.Rng;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.message.MessageType;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.ReplicationConnector;
 import java.time.Duration;
@@ -98,9 +97,6 @@ public final class Simulation {
       // Files and WAL records are then deleted as soon as the checkpoint allows it.
       settings.put("dataCoord.gc.dropTolerance", "200ms");
       settings.put("streaming.walRecovery.persistInterval", "300ms");
-    }
-    if (scenario == Scenario.UPGRADE) {
-      settings.put("elanus.cluster.maxVersion", Integer.toString(ClusterVersion.INITIAL));
     }
     SimIdentity identity = new SimIdentity(settings, _ -> ReplicationConnector.NONE);
     this.deployment =

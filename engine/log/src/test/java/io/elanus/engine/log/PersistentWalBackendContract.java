@@ -31,17 +31,15 @@ public abstract class PersistentWalBackendContract extends WalBackendContract {
   void latestIdentitySurvivesReopen() {
     String prefix = channel(0).name().replaceFirst("_0$", "");
     assertThat(wal.identity(prefix).read()).isEmpty();
-    wal.identity(prefix).write(new StoreIdentity(-7, 9, /* hasChecksum= */ true));
-    wal.identity(prefix).write(new StoreIdentity(-7, 10, /* hasChecksum= */ true));
-    wal.identity(prefix)
-        .write(new StoreIdentity(-7, 8, /* hasChecksum= */ true)); // A delayed write.
+    wal.identity(prefix).write(new StoreIdentity(-7, 9));
+    wal.identity(prefix).write(new StoreIdentity(-7, 10));
+    wal.identity(prefix).write(new StoreIdentity(-7, 8)); // A delayed write.
     assertThat(wal.identity(prefix).hasLogs()).isFalse();
     log(1);
 
     reopen();
 
-    assertThat(wal.identity(prefix).read())
-        .contains(new StoreIdentity(-7, 10, /* hasChecksum= */ true));
+    assertThat(wal.identity(prefix).read()).contains(new StoreIdentity(-7, 10));
     assertThat(wal.identity(prefix).hasLogs()).isTrue();
   }
 

@@ -191,18 +191,6 @@ class ShreddedJsonTest {
   }
 
   @Test
-  void ignoresTheTermFileThatAnOlderReleaseBuildsInstead() {
-    ColumnBatch batch = batch(0, 100, row -> "{\"a\":" + row + "}");
-    TermFile.write(
-        store, "terms", requireNonNull(SCHEMA.field(META)), meta(batch), Workspace.UNTRACKED);
-    SealedSegment segment = seal(batch);
-    segment.attachTerms(TermFile.open("terms", store.map("terms", Arena.ofAuto()), batch.rows()));
-
-    assertThat(select(segment, "meta['a'] == 7")).containsExactly(7);
-    segment.release();
-  }
-
-  @Test
   void growingSegmentShredsAPathOnItsSecondScan() {
     MemoryBudget budget = new MemoryBudget(1 << 30, 1 << 30);
     GrowingSegment segment = new GrowingSegment(SCHEMA, budget);

@@ -36,7 +36,6 @@ import io.elanus.role.coord.scrub.WalDamage;
 import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.role.coord.tso.ChannelTerms;
 import io.elanus.role.coord.tso.Tso;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.BroadcastService;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
@@ -228,8 +227,7 @@ public final class Coordinator implements AutoCloseable {
         // A stale membership would make live nodes look as if they had lost their work.
         .thenCompose(_ -> deps.nodes().streaming().refresh())
         .thenCompose(_ -> channels.load())
-        .thenCompose(
-            _ -> tso.start(deps.config().time().resetOn(), deps.stores().version().current()))
+        .thenCompose(_ -> tso.start(deps.config().time().resetOn()))
         .thenCompose(_ -> rootCoord.load())
         .thenRun(this::checkChannelCount)
         // DataCoord starts before channel assignment because StreamingNodes fetch checkpoints from
@@ -269,7 +267,7 @@ public final class Coordinator implements AutoCloseable {
     broadcaster
         .whenRecoveredTasksApplied()
         .thenRun(() -> dataCoord.startGarbageCollection(broadcaster::isChanging));
-    if (deps.stores().version().current() < ClusterVersion.LATEST) {
+    if (deps.stores().version().current() < deps.stores().version().latest()) {
       log.warn(
           "new features are disabled until the cluster version is raised; run 'elanus upgrade' once no rollback is needed");
     }

@@ -61,8 +61,6 @@ record PendingWork(
     for (ChannelView view : views) {
       if (view.node() == null || view.lastTick() == null) {
         work.add("reach an owner of channel " + view.pchannel());
-      } else if (view.flushing() == null) {
-        work.add("upgrade the owner of channel " + view.pchannel() + " to learn of its flushes");
       } else if (view.flushing()) {
         work.add("flush channel " + view.pchannel());
       }

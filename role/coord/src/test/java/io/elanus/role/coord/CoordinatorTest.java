@@ -54,18 +54,6 @@ class CoordinatorTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
 
   @Test
-  void channelStaysPendingIfItsOwnerDoesNotReportFlushes() {
-    CoordinatorFixture.Instance instance = fixture.start();
-    assertThat(instance.threads.await(instance.coordinator.pendingWork())).isEmpty();
-
-    fixture.wal.omitFlushesFromReports();
-
-    assertThat(instance.threads.await(instance.coordinator.pendingWork()))
-        .hasSize(16)
-        .allMatch(work -> work.startsWith("upgrade the owner"));
-  }
-
-  @Test
   void recoversCatalogAfterRestart() {
     CoordinatorFixture.Instance first = fixture.start();
     first.ddl(new DdlRequest.CreateDatabase("other", Map.of("k", "v")));

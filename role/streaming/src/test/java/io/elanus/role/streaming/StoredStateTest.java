@@ -13,14 +13,13 @@ import io.elanus.role.streaming.shard.ShardState;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.CollectionMeta;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/// Tests the size and backward compatibility of persisted channel snapshots.
+/// Tests the size of persisted channel snapshots.
 class StoredStateTest {
   /// etcd's request size limit in bytes.
   private static final int ETCD_LIMIT = 1_500_000;
@@ -85,16 +84,5 @@ class StoredStateTest {
       assertThat(state.shards()).hasSize(1);
       assertThat(WireJson.write(state)).hasSizeLessThan(large.length());
     }
-  }
-
-  @Test
-  void readsSnapshotWithoutWriters() {
-    ChannelState.Snapshot state = stateOf(2);
-    String text = new String(WireJson.write(state), StandardCharsets.UTF_8);
-    String earlier = text.replace(",\"writers\":[]", "");
-    assertThat(earlier).isNotEqualTo(text);
-
-    byte[] stored = earlier.getBytes(StandardCharsets.UTF_8);
-    assertThat(WireJson.read(stored, ChannelState.Snapshot.class)).isEqualTo(state);
   }
 }

@@ -102,10 +102,10 @@ class CorruptionIT {
     fill(/* flushed= */ true);
     Path manifest = largest(path -> path.endsWith("manifest"));
     byte[] bytes = Files.readAllBytes(manifest);
-    setVersion(bytes, MANIFEST_VERSION_OFFSET, /* version= */ 5, bytes.length);
+    setVersion(bytes, MANIFEST_VERSION_OFFSET, /* version= */ 6, bytes.length);
     Files.write(manifest, bytes);
     assertReadsFail(
-        "format version 5, this version reads up to 4; start it with the newer version");
+        "format version 6, this version reads up to 5; start it with the newer version");
   }
 
   /// Writes `version` at `offset` and updates the CRC32C that ends the first `checkedBytes` bytes.

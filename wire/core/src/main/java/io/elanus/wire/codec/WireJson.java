@@ -42,10 +42,10 @@ import tools.jackson.databind.module.SimpleModule;
 
 /// The JSON encoding of catalog records, DDL message bodies and the records of internal calls.
 ///
-/// Member names are record component names, unless `@JsonProperty` overrides them. Ids and
-/// timestamps are plain numbers, channels are strings, and columns and keys are base64 of
-/// [ColumnCodec]'s encoding. Equal values produce identical bytes, on which idempotency digests
-/// rely. Unknown members are ignored for forward compatibility.
+/// Member names are record component names. Ids and timestamps are plain numbers, channels are
+/// strings, and columns and keys are base64 of [ColumnCodec]'s encoding. Equal values produce
+/// identical bytes, on which idempotency digests rely. Unknown members are ignored for forward
+/// compatibility.
 ///
 /// Thread-safe.
 public final class WireJson {
@@ -57,7 +57,7 @@ public final class WireJson {
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
   @JsonSubTypes({
     @JsonSubTypes.Type(value = FieldSchema.DefaultValue.Bool.class, name = "bool"),
-    @JsonSubTypes.Type(value = FieldSchema.DefaultValue.Integral.class, name = "whole"),
+    @JsonSubTypes.Type(value = FieldSchema.DefaultValue.Integral.class, name = "integral"),
     @JsonSubTypes.Type(value = FieldSchema.DefaultValue.Real.class, name = "real"),
     @JsonSubTypes.Type(value = FieldSchema.DefaultValue.Text.class, name = "text")
   })
@@ -88,7 +88,7 @@ public final class WireJson {
     registerAsBytes(values, PrimaryKeys.class, ColumnCodec::write, ColumnCodec::readKeys);
     return JsonMapper.builder(new BoundedJsonFactory())
         .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
-        // Primitives that older records lack default to 0 or false.
+        // A primitive that a later cluster version adds is 0 or false in the existing records.
         .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
         .addModule(values)
         .addMixIn(FieldSchema.DefaultValue.class, DefaultValueKinds.class)

@@ -3,7 +3,6 @@ package io.elanus.wire.message;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
-import java.util.Objects;
 
 /// The origin of a message that was replicated from another cluster.
 ///
@@ -22,8 +21,4 @@ public record ReplicateHeader(
     MessageId lastConfirmed,
     HybridTs timeTick,
     HybridTs previous,
-    long epoch) {
-  public ReplicateHeader {
-    previous = Objects.requireNonNullElse(previous, HybridTs.ZERO); // Absent in older records.
-  }
-}
+    long epoch) {}

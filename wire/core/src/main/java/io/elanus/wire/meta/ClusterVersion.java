@@ -6,23 +6,18 @@ import io.elanus.base.error.ErrorCode;
 /// The versions of the stored and internal RPC formats (rule S-08). A deployment writes only what
 /// its stored *cluster version* allows, so that all builds which support that version can share its
 /// data.
+///
+/// A released version is frozen. Until the first release, a change of format raises [#MINIMUM]
+/// together with [#LATEST]. See docs/internals/format/README.md.
 public final class ClusterVersion {
-  /// The first supported version. Lower numbers belong to builds that were never released.
-  public static final int INITIAL = 3;
+  /// The lowest version that this build reads. Lower ones belong to development builds.
+  public static final int MINIMUM = 5;
 
-  /// Adds eras to timestamps, and a checksum to the store identity.
-  public static final int ERAS = 4;
+  public static final int LATEST = 5;
 
-  /// Adds the phase of a restore to the replication state, and snapshots in parts.
-  public static final int RESTORES = 4;
-
-  /// Adds delegators on QueryNodes.
-  public static final int FOLLOWERS = 4;
-
-  /// Adds the successor of a dropped collection.
-  public static final int SUCCESSORS = 4;
-
-  public static final int LATEST = ERAS;
+  /// The version to which tests upgrade. It has the formats of [#LATEST], and its number is so high
+  /// that no release will take its data for its own.
+  public static final int TESTING = 9999;
 
   private ClusterVersion() {}
 

@@ -1,7 +1,5 @@
 package io.elanus.wire.meta;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
-
 /// A file that analyzers use, such as a dictionary or a stop word list.
 ///
 /// @param id assigned by the coordinator
@@ -9,8 +7,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 /// @param path the object store key that the client registered
 /// @param contentPath the key of an immutable copy taken at registration, which ends with its
 ///   SHA-256
-public record FileResourceMeta(
-    long id, String name, String path, @JsonProperty("content") String contentPath) {
+public record FileResourceMeta(long id, String name, String path, String contentPath) {
   /// The object store prefix of the immutable copies.
   public static final String DIRECTORY = "file-resources/";
 

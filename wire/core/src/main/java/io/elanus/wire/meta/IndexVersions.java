@@ -13,22 +13,14 @@ public final class IndexVersions {
   /// Below this dimension, only IVF_RABITQ has codes, and AUTOINDEX is an HNSW graph.
   private static final int MIN_CLUSTERED_DIM = 32;
 
-  /// Up to this many rows, AUTOINDEX has the same lists in versions 1 and 2.
-  private static final int MAX_COARSE_ROWS = 65_536;
+  /// The version of every index type in the first release.
+  static final int FIRST = 1;
 
   private IndexVersions() {}
 
-  /// Returns the version of the file that is built for `index` on `field` in a segment of `rows`.
-  public static int current(IndexMeta index, FieldSchema field, int rows) {
-    if (index.id().isImplicit() && field.type() == DataType.JSON) {
-      return 1; // A release without shredding writes a term file instead, which nothing reads.
-    }
-    if (!hasCodes(index, field)) {
-      return 0;
-    }
-    // In version 2, AUTOINDEX has finer lists.
-    boolean isAuto = IndexParamKeys.indexType(index.buildParams()).equalsIgnoreCase("AUTOINDEX");
-    return isAuto && rows > MAX_COARSE_ROWS ? 2 : 1;
+  /// Returns the version of the files that are built for `index`. No type has changed so far.
+  public static int current(IndexMeta index) {
+    return FIRST;
   }
 
   /// Returns whether the files of `index` on `field` hold only clustered codes.
@@ -38,8 +30,8 @@ public final class IndexVersions {
         && (type.equalsIgnoreCase("AUTOINDEX") || type.equalsIgnoreCase("IVF_RABITQ"));
   }
 
-  /// Returns whether the current files of `index` on `field` hold clustered codes, alone or in
-  /// addition to the structure of their type.
+  /// Returns whether the files of `index` on `field` hold clustered codes, alone or in addition to
+  /// the structure of their type.
   public static boolean hasCodes(IndexMeta index, FieldSchema field) {
     DataType type = field.type() == DataType.ARRAY_OF_VECTOR ? field.arrayElement() : field.type();
     if (!type.isVector() || type.isVariableWidth() || type == DataType.BINARY_VECTOR) {

@@ -2,7 +2,6 @@ package io.elanus.wire.meta;
 
 import io.elanus.base.id.MessageId;
 import io.elanus.base.time.HybridTs;
-import java.util.Objects;
 
 /// The progress of one PChannel of a secondary in the log of its source.
 ///
@@ -13,12 +12,6 @@ import java.util.Objects;
 /// @param tick the source tick of that message, or zero if the epoch has none yet
 public record ReplicateCheckpoint(
     String clusterId, String pchannel, long epoch, MessageId position, HybridTs tick) {
-  public ReplicateCheckpoint {
-    // Both are absent in older records.
-    pchannel = Objects.requireNonNullElse(pchannel, "");
-    position = Objects.requireNonNullElse(position, MessageId.NONE);
-  }
-
   /// Returns whether the channel follows `source` in the epoch `expected`.
   public boolean follows(String source, long expected) {
     return clusterId.equals(source) && epoch == expected;

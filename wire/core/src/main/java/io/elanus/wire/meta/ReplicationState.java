@@ -40,13 +40,6 @@ public record ReplicationState(
 
   public ReplicationState {
     targets = List.copyOf(targets);
-    // Earlier builds name the backup as the source, and record no phase. Such a restore starts
-    // over.
-    if (source != null && source.startsWith(RESTORE_SOURCE)) {
-      config = ReplicateConfig.NONE;
-      source = null;
-      restore = new Restore(HybridTs.ZERO, Restore.Phase.CLEARING);
-    }
   }
 
   /// Creates the state of a cluster that is not being restored.

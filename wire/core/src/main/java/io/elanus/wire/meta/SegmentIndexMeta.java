@@ -14,8 +14,8 @@ import io.elanus.base.id.IndexId;
 /// @param version see [IndexVersions]
 public record SegmentIndexMeta(
     IndexId indexId, FieldId fieldId, String path, long sizeBytes, int rows, int version) {
-  /// Describes an index of version 0.
+  /// Describes an index of the first version.
   public SegmentIndexMeta(IndexId indexId, FieldId fieldId, String path, long sizeBytes, int rows) {
-    this(indexId, fieldId, path, sizeBytes, rows, /* version= */ 0);
+    this(indexId, fieldId, path, sizeBytes, rows, IndexVersions.FIRST);
   }
 }

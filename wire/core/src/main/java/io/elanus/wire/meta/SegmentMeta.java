@@ -1,6 +1,5 @@
 package io.elanus.wire.meta;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.column.SegmentStats;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PartitionId;
@@ -21,7 +20,7 @@ import java.util.List;
 /// @param indexes the completed indexes
 public record SegmentMeta(
     SegmentId id,
-    @JsonProperty("place") Location location,
+    Location location,
     SegmentState state,
     String path,
     SegmentStats stats,

@@ -45,7 +45,7 @@ public record SnapshotMeta(
 
   public SnapshotMeta {
     indexes = List.copyOf(indexes);
-    pins = pins == null ? List.of() : List.copyOf(pins); // Absent in older records.
+    pins = List.copyOf(pins);
   }
 
   public SnapshotMeta withId(long newId) {

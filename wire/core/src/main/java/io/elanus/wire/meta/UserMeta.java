@@ -16,7 +16,7 @@ public record UserMeta(String name, String passwordHash, String description, Lis
   public static final String DEFAULT_ROOT_PASSWORD = "Milvus";
 
   public UserMeta {
-    roles = roles == null ? List.of() : List.copyOf(roles); // Absent in older records.
+    roles = List.copyOf(roles);
   }
 
   /// Creates a user without roles.

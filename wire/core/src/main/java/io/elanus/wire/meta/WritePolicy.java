@@ -53,8 +53,7 @@ public record WritePolicy(
     }
   }
 
-  /// Reads the policy of a collection. Invalid values, which earlier releases stored, count as
-  /// absent.
+  /// Reads the policy of a collection. Invalid values count as absent.
   public static WritePolicy of(CollectionMeta collection) {
     Map<String, String> properties = collection.options().properties();
     String field = properties.get(VERSION_FIELD);

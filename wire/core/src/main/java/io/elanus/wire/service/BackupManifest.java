@@ -1,6 +1,5 @@
 package io.elanus.wire.service;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.wire.meta.DeltaLogMeta;
@@ -24,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// @param loads the load configurations
 /// @param segments the segments of all collections
 /// @param deltas their delta logs
-/// @param origin the deployment, or null in the backups of earlier builds and of a resync
+/// @param origin the deployment, or null in the backup of a resync
 /// @param omitted the qualified names of the collections that were left out, because a job had
 ///   added only some of its rows
 public record BackupManifest(
@@ -43,7 +42,7 @@ public record BackupManifest(
   public static final String KEY = "manifest";
 
   public BackupManifest {
-    omitted = omitted == null ? List.of() : List.copyOf(omitted); // Absent in older manifests.
+    omitted = List.copyOf(omitted);
   }
 
   /// Distinguishes the backups of one deployment from those of another.
@@ -53,12 +52,11 @@ public record BackupManifest(
   ///   continue its location, or null
   /// @param terms the latest coordinators that began a backup, oldest first. Two copies of a data
   ///   directory share the id, but continue this list differently.
-  public record Origin(
-      long id, @Nullable HybridTs predecessorTs, @JsonProperty("coordinators") List<Term> terms) {
+  public record Origin(long id, @Nullable HybridTs predecessorTs, List<Term> terms) {
     private static final int MAX_TERMS = 1000;
 
     public Origin {
-      terms = terms == null ? List.of() : List.copyOf(terms); // Absent in older manifests.
+      terms = List.copyOf(terms);
     }
 
     public Origin(long id, @Nullable HybridTs predecessorTs) {

@@ -1,6 +1,5 @@
 package io.elanus.wire.service;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
@@ -129,8 +128,7 @@ public interface CatalogService {
   /// them. Fails with `IMPORT_SYSTEM_FAILED` if the requested job is unknown or has expired.
   CompletableFuture<RestoreList> restores(CallContext context, FindImports request);
 
-  /// Lists the dropped collections that can still be restored. Fails with `OPERATION_UNSUPPORTED`
-  /// if the cluster version predates them.
+  /// Lists the dropped collections that can still be restored.
   CompletableFuture<DroppedList> dropped(CallContext context, ListDropped request);
 
   /// Returns a client's read of [#dropped].
@@ -215,8 +213,6 @@ public interface CatalogService {
   /// @param writeDenial why the coordinator has no room for more of its segments, or null. Caches
   ///   are invalidated when it appears, but not when it ends.
   /// @param fence why the whole cluster rejects writes, or null; cached like `writeDenial`
-  /// @param clusterVersion the [io.elanus.wire.meta.ClusterVersion], whose raise invalidates no
-  ///   cache
   /// @param awaitsRestore whether writes must wait for a restore, because they would neither see
   ///   nor replace its rows, or because its failure drops the collection; its end invalidates no
   ///   cache
@@ -226,7 +222,6 @@ public interface CatalogService {
       Map<String, String> databaseQuotas,
       @Nullable String writeDenial,
       @Nullable String fence,
-      int clusterVersion,
       boolean awaitsRestore) {
     public CollectionView {
       aliases = List.copyOf(aliases);
@@ -311,7 +306,7 @@ public interface CatalogService {
   ///
   /// @param contentPath the value of [FileResourceMeta#contentPath()]
   /// @param offset the position of the first byte
-  record ReadFile(@JsonProperty("content") String contentPath, long offset) {}
+  record ReadFile(String contentPath, long offset) {}
 
   /// A chunk of a file resource.
   ///
@@ -372,8 +367,7 @@ public interface CatalogService {
   /// @param collectionId the collection that owns the snapshot
   /// @param name the snapshot's name
   /// @param directory the destination in the object store
-  record ExportSnapshot(
-      CollectionId collectionId, String name, @JsonProperty("folder") String directory) {}
+  record ExportSnapshot(CollectionId collectionId, String name, String directory) {}
 
   /// The `uri` of an exported snapshot, as [DdlRequest.RestoreExternalSnapshot] expects it.
   record SnapshotExported(String uri) {}

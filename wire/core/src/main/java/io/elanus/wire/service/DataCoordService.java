@@ -1,6 +1,5 @@
 package io.elanus.wire.service;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PartitionId;
@@ -12,7 +11,6 @@ import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -303,14 +301,8 @@ public interface DataCoordService {
       VChannel vchannel,
       MessageId position,
       HybridTs tick,
-      @JsonProperty("truncatedTo") HybridTs truncationTick,
-      @JsonProperty("emptiedTo") HybridTs emptyCompactionTick) {
-    public ChannelCheckpoint {
-      // Both are absent in older checkpoints.
-      truncationTick = Objects.requireNonNullElse(truncationTick, HybridTs.ZERO);
-      emptyCompactionTick = Objects.requireNonNullElse(emptyCompactionTick, HybridTs.ZERO);
-    }
-
+      HybridTs truncationTick,
+      HybridTs emptyCompactionTick) {
     public ChannelCheckpoint(
         VChannel vchannel, MessageId position, HybridTs tick, HybridTs truncationTick) {
       this(vchannel, position, tick, truncationTick, HybridTs.ZERO);

@@ -1,6 +1,5 @@
 package io.elanus.wire.service;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
@@ -268,7 +267,7 @@ public interface DataNodeService {
       CollectionMeta collection,
       Origin from,
       SegmentId id,
-      @JsonProperty("place") SegmentMeta.Location location,
+      SegmentMeta.Location location,
       HybridTs ts) {
 
     /// The source of a restore task.

@@ -1,13 +1,12 @@
 package io.elanus.wire.service;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.error.DbException;
 
 /// The maximum size of a read's output fields, which is checked before they are allocated.
 ///
 /// @param operation `query` or `search`, for the error message
 /// @param bytes the limit, capped at 2 GB
-public record OutputLimit(@JsonProperty("read") String operation, long bytes) {
+public record OutputLimit(String operation, long bytes) {
   /// Slightly below the maximum size of a Java array and of a protobuf message.
   private static final long MAX_BYTES = 2_000_000_000;
 

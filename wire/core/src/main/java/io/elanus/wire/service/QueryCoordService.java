@@ -1,6 +1,5 @@
 package io.elanus.wire.service;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PartitionId;
@@ -101,7 +100,7 @@ public interface QueryCoordService {
       LoadState state,
       int progress,
       List<PartitionId> loadedPartitions,
-      @JsonProperty("refusal") @Nullable String memoryError,
+      @Nullable String memoryError,
       boolean closed) {
     public LoadStatus(LoadState state, int progress, List<PartitionId> loadedPartitions) {
       this(state, progress, loadedPartitions, /* memoryError= */ null, /* closed= */ false);
@@ -125,7 +124,7 @@ public interface QueryCoordService {
   /// @param leaders by replica; may be empty if all are on `leader`
   record Shard(VChannel vchannel, NodeId leader, List<NodeId> leaders) {
     public Shard {
-      leaders = leaders == null ? List.of() : List.copyOf(leaders);
+      leaders = List.copyOf(leaders);
     }
 
     public Shard(VChannel vchannel, NodeId leader) {

@@ -1,6 +1,5 @@
 package io.elanus.wire.service;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
@@ -89,7 +88,7 @@ public interface QueryNodeService {
   /// @param suspect whether it was part of a read that has met damage since the last listing
   record HeldSegment(
       SegmentId id,
-      @JsonProperty("place") SegmentMeta.Location location,
+      SegmentMeta.Location location,
       @Nullable SegmentState state,
       List<String> corruptIndexes,
       boolean suspect) {}
@@ -130,16 +129,11 @@ public interface QueryNodeService {
   /// @param schema the schema with which to read
   /// @param ttlMs the time to live of rows, or 0 for none
   record ReadSnapshot(
-      HybridTs readTs,
-      @JsonProperty("truncatedTo") HybridTs truncationTick,
-      CollectionSchema schema,
-      long ttlMs) {}
+      HybridTs readTs, HybridTs truncationTick, CollectionSchema schema, long ttlMs) {}
 
   /// Requests that `search` run on `segments` as of `snapshot`.
   record SearchSegments(
-      List<SegmentId> segments,
-      @JsonProperty("moment") ReadSnapshot snapshot,
-      ReadRequest.Search search) {}
+      List<SegmentId> segments, ReadSnapshot snapshot, ReadRequest.Search search) {}
 
   /// The concatenated hits of all query vectors, best first within each query. Except for `counts`,
   /// all arrays and columns have one entry per hit.
@@ -177,7 +171,7 @@ public interface QueryNodeService {
   /// @param reduction as in [ReadRequest.Count]; requires `countOnly`
   record QuerySegments(
       List<SegmentId> segments,
-      @JsonProperty("moment") ReadSnapshot snapshot,
+      ReadSnapshot snapshot,
       String filter,
       List<Long> partitionIds,
       long limit,
@@ -195,8 +189,8 @@ public interface QueryNodeService {
   /// @param rows the address of each key, for [QueryNodeService#fetch]
   /// @param count the number of matching rows or, with a limit, of returned rows
   /// @param work the work that the node did
-  /// @param reduced null if no reduction was requested, if a sort has met too many superseded rows,
-  ///   or if the node predates reductions
+  /// @param reduced null if no reduction was requested, or if a sort has met too many superseded
+  ///   rows
   record SegmentRows(
       PrimaryKeys keys,
       long[] rowTs,
@@ -212,15 +206,14 @@ public interface QueryNodeService {
   /// The reduction of a node's matches. Sorted rows have distinct primary keys.
   ///
   /// @param columns as described by [Reduction]
-  /// @param keyRanges empty; the delegators of earlier builds fail without it
-  record ReducedRows(List<Column> columns, List<PrimaryKeys> keyRanges) {}
+  record ReducedRows(List<Column> columns) {}
 
   /// Requests the BM25 statistics for `request` from `segments` as of `snapshot`.
   ///
   /// @param filter excludes expired rows; empty to count all
   record CountSegmentTerms(
       List<SegmentId> segments,
-      @JsonProperty("moment") ReadSnapshot snapshot,
+      ReadSnapshot snapshot,
       ReadRequest.CountTerms request,
       String filter) {}
 

@@ -1,6 +1,5 @@
 package io.elanus.wire.service;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.id.CollectionId;
@@ -222,9 +221,9 @@ public sealed interface ReadRequest {
       List<String> path,
       @Nullable DataType jsonType,
       boolean strict,
-      @JsonProperty("others") List<FieldSchema> additionalFields,
+      List<FieldSchema> additionalFields,
       int size,
-      @JsonProperty("wanted") @Nullable Groups selectedGroups) {
+      @Nullable Groups selectedGroups) {
     public Grouping {
       path = List.copyOf(path);
       additionalFields = List.copyOf(additionalFields);
@@ -303,7 +302,7 @@ public sealed interface ReadRequest {
   /// A count of the matching rows, which returns [ReadResponse.Counted].
   ///
   /// @param reduction asks to also sort or group the newest matching row of each primary key. The
-  ///   shard may decline, as builds that predate this component always do.
+  ///   shard may decline a sort that meets too many superseded rows.
   record Count(Scope scope, Guarantee guarantee, String filter, @Nullable Reduction reduction)
       implements ReadRequest {
     public Count(Scope scope, Guarantee guarantee, String filter) {

@@ -9,6 +9,7 @@ import io.elanus.base.id.PChannel;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.MessageCodec;
 import io.elanus.wire.message.WalMessage;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.ReplicationRequest.Dump;
 import io.elanus.wire.service.ReplicationRequest.PutObject;
 import io.elanus.wire.service.ReplicationRequest.Replicate;
@@ -37,8 +38,9 @@ import tools.jackson.databind.jsontype.NamedType;
 ///                  message: i32 length, padding to a multiple of 8, [MessageCodec] bytes
 /// ```
 public final class ReplicationCodec {
-  /// The version of the protocol. Clusters with different versions reject each other.
-  public static final int VERSION = 1;
+  /// The version of the protocol. Clusters with different versions reject each other. It rises with
+  /// the minimum cluster version, because the requests carry stored records.
+  public static final int VERSION = ClusterVersion.MINIMUM;
 
   private static final int ALIGNMENT = 8;
   private static final int MAX_PREFIX_BYTES = 32;

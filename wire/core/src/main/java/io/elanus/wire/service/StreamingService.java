@@ -197,15 +197,14 @@ public interface StreamingService {
   /// @param lastTick its highest time tick
   /// @param vchannels the number of shards on it
   /// @param appendedBytes the bytes appended since it was opened
-  /// @param flushing whether a flush or its checkpoint is running or due; null from a node of an
-  ///   earlier version, which does not report that
+  /// @param flushing whether a flush or its checkpoint is running or due
   /// @param damaged whether it rejects writes because a record of its log cannot be read
   record ServedChannel(
       OpenChannel channel,
       HybridTs lastTick,
       int vchannels,
       long appendedBytes,
-      @Nullable Boolean flushing,
+      boolean flushing,
       boolean damaged) {}
 
   /// All `channels` that a node serves.

@@ -1,12 +1,10 @@
 package io.elanus.wire.meta;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.time.HybridTs;
-import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.ReplicateConfig.Cluster;
 import io.elanus.wire.meta.ReplicateConfig.Connection;
 import io.elanus.wire.meta.ReplicateConfig.Link;
@@ -161,21 +159,6 @@ class ReplicationStateTest {
     assertThat(restoring.isPrimary()).isFalse();
     assertThat(restoring.after("a", ReplicateConfig.NONE, new Change(false, 5, 5, null), NEXT))
         .isEqualTo(ReplicationState.NONE);
-  }
-
-  @Test
-  void interruptedRestoreOfAnEarlierBuildStaysReadOnlyAndStartsOver() {
-    String json =
-        """
-        {"config": {"clusters": [], "links": [{"source": "backup@7", "target": "a"}]},
-         "source": "backup@7", "epoch": 0, "copyId": 6, "targets": []}\
-        """;
-
-    ReplicationState state = WireJson.read(json.getBytes(UTF_8), ReplicationState.class);
-
-    assertThat(state.isPrimary()).isFalse();
-    assertThat(state.copyId()).isEqualTo(6);
-    assertThat(state.restore()).isEqualTo(new Restore(HybridTs.ZERO, Restore.Phase.CLEARING));
   }
 
   @Test

@@ -43,7 +43,6 @@ record Manifest(long start, MessageId last, NavigableMap<Long, Long> epochs, lon
         sequence, end, new TreeMap<>(epochs.tailMap(epochs.floorKey(sequence))), term);
   }
 
-  /// The term is a record of its own, which earlier releases neither write nor read.
   List<ByteBuffer> encode() {
     ByteBuffer out = ByteBuffer.allocate(2 * Long.BYTES * (1 + epochs.size()));
     out.putLong(start).putLong(last.value());
@@ -53,7 +52,7 @@ record Manifest(long start, MessageId last, NavigableMap<Long, Long> epochs, lon
 
   static Manifest decode(List<WalRecord> records) {
     ByteBuffer in = records.getFirst().view();
-    long term = records.size() > 1 ? records.get(1).view().getLong() : 0;
+    long term = records.get(1).view().getLong();
     Manifest manifest =
         new Manifest(in.getLong(), new MessageId(in.getLong()), new TreeMap<>(), term);
     while (in.hasRemaining()) {

@@ -295,16 +295,6 @@ class ObjectWalTest {
   }
 
   @Test
-  void manifestWithoutATermStillOpens() {
-    write(open(5), "a");
-    String key = objects.list("wal/" + CHANNEL.name() + "/manifests/").getLast().key();
-    objects.put(key, LogObject.encode(key, -1, directory.readManifest().encode().subList(0, 1)));
-
-    assertThat(directory.readManifest().term()).isZero();
-    assertThat(read(open(6))).containsExactly("a");
-  }
-
-  @Test
   void packingDownloadsNoObjectThatWasJustUploaded() {
     WalLog log = open(1);
     downloads.clear();

@@ -17,12 +17,12 @@ import java.util.List;
 
 /// Lists the files of a sealed segment with their sections and checksums.
 ///
-/// The layout of version 4, the only supported one, is:
+/// The layout of version 5, the only supported one, is:
 ///
 /// - Magic `ELSM` i32, version i32, rows varint, schema version varint, minTs i64, maxTs i64, key
-///   field varint, the constant 1 u8, file count varint.
+///   field varint, file count varint.
 /// - Per file: name string, field varint, type u8, dim varint, size varint, four pairs of section
-///   offset and length varints, table offset varint, the constant 1 u8, the table's CRC32C i32.
+///   offset and length varints, table offset varint, the table's CRC32C i32.
 /// - The source time i64, unless it is 0.
 /// - The CRC32C of all preceding bytes, i32.
 ///
@@ -39,7 +39,7 @@ public record SegmentManifest(
     List<FileEntry> files,
     long sourceTimeMs) {
   private static final int MAGIC = 0x4D534C45; // "ELSM"
-  private static final int VERSION = 4;
+  private static final int VERSION = 5;
 
   /// The section with a column's values. In the key file, it holds the sorted INT64 keys.
   public static final int DATA = 0;
@@ -163,14 +163,14 @@ public record SegmentManifest(
     ByteWriter out = new ByteWriter(1024);
     out.i32(MAGIC).i32(VERSION).varint(rows).varint(schemaVersion);
     out.i64(minTs.value()).i64(maxTs.value()).varint(keyField.value());
-    out.u8(1).varint(files.size());
+    out.varint(files.size());
     for (FileEntry file : files) {
       out.string(file.name).varint(file.field.value()).u8(file.type).varint(file.dim);
       out.varint(file.sizeBytes);
       for (long value : file.sections) {
         out.varint(value);
       }
-      out.varint(file.tableOffset).u8(1).i32(file.tableChecksum);
+      out.varint(file.tableOffset).i32(file.tableChecksum);
     }
     if (sourceTimeMs != 0) {
       out.i64(sourceTimeMs);
@@ -182,7 +182,7 @@ public record SegmentManifest(
   /// Reads the manifest of the segment in the directory `path`. Blocks on the object store.
   ///
   /// @throws DbException SEGMENT_LOAD_FAILED if it is missing, DATA_INTEGRITY if it is corrupt,
-  ///   OPERATION_UNSUPPORTED if it has another format version
+  ///   OPERATION_UNSUPPORTED if it has a newer format version
   public static SegmentManifest read(ObjectReader store, String path) {
     String key = SegmentFormat.key(path, SegmentFormat.MANIFEST);
     return decode(key, SegmentObjects.getOrFail(store, key));
@@ -204,7 +204,6 @@ public record SegmentManifest(
     HybridTs minTs = new HybridTs(in.i64());
     HybridTs maxTs = new HybridTs(in.i64());
     FieldId keyField = new FieldId(in.varint());
-    checkCurrent(key, in.u8() == 1);
     int count = Math.toIntExact(in.varint());
     List<FileEntry> files = new ArrayList<>();
     for (long offset = 0; files.size() < count; offset += files.getLast().sizeBytes) {
@@ -225,21 +224,12 @@ public record SegmentManifest(
       sections[i] = in.varint();
     }
     long tableOffset = in.varint();
-    checkCurrent(key, tableOffset != 0 && in.u8() == 1);
     long blocks =
         Math.ceilDiv(offset % SegmentFormat.BLOCK_BYTES + tableOffset, SegmentFormat.BLOCK_BYTES);
-    if (tableOffset < 0 || sizeBytes - tableOffset < Integer.BYTES * blocks) {
+    if (tableOffset <= 0 || sizeBytes - tableOffset < Integer.BYTES * blocks) {
       throw corrupt(key, "file " + name + " has no room for its checksum table");
     }
     return new FileEntry(name, field, type, dim, sizeBytes, sections, tableOffset, in.i32());
-  }
-
-  /// Rejects an intact object in a layout of a development build. Even a manifest of the current
-  /// version can list such files, because an import rewrites only the manifest.
-  private static void checkCurrent(String key, boolean isCurrent) {
-    if (!isCurrent) {
-      throw FormatErrors.tooOld("object " + key + " has an earlier format");
-    }
   }
 
   /// Checks a version number whose checksum has already been verified. Fails as [#read] does.
@@ -247,10 +237,9 @@ public record SegmentManifest(
     if (found > supported) {
       throw FormatErrors.versionTooNew("object " + key, found, supported);
     }
-    if (found < 1) {
+    if (found < supported) {
       throw corrupt(key, "invalid format version " + found);
     }
-    checkCurrent(key, found == supported);
   }
 
   /// Returns a DATA_INTEGRITY error that names the object `key`.

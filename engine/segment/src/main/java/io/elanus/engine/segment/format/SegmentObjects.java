@@ -9,18 +9,6 @@ import io.elanus.engine.storage.object.ObjectReader;
 public final class SegmentObjects {
   private SegmentObjects() {}
 
-  /// Throws OPERATION_UNSUPPORTED if `manifest`, the content of the object `key`, is intact but has
-  /// an unsupported format. Damage is left to the readers of the segment.
-  public static void requireSupported(String key, byte[] manifest) {
-    try {
-      SegmentManifest.decode(key, manifest);
-    } catch (DbException e) {
-      if (e.code() == ErrorCode.OPERATION_UNSUPPORTED) {
-        throw e;
-      }
-    }
-  }
-
   /// Reads a whole object. Blocks on the object store.
   public static byte[] getOrFail(ObjectReader store, String key) {
     try {

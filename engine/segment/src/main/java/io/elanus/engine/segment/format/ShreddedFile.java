@@ -14,8 +14,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Reads and writes the [ShreddedJson] of a JSON field, with its data in section 0 and its
-/// directory in section 1. The object is that of a [TermFile] with a version that no analyzer has,
-/// so releases without shredding verify it and otherwise ignore it.
+/// directory in section 1. The object is that of a [TermFile] with a version that no analyzer has.
 public final class ShreddedFile {
   private static final int VERSION = 0x4a01;
   private static final int DIRECTORY = 1;

@@ -28,7 +28,6 @@ import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
-import io.elanus.engine.storage.object.ObjectVerifier;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
@@ -293,9 +292,9 @@ class SegmentFilesTest {
   void rejectsNewerManifestVersion() {
     MemoryObjectStore store = new MemoryObjectStore();
     write(store, /* stringKeys= */ false, 10);
-    setVersion(store, PATH + "/manifest", 5);
+    setVersion(store, PATH + "/manifest", 6);
 
-    assertVersionTooNew(() -> SealedSegment.open(store, PATH), PATH + "/manifest", 5, 4);
+    assertVersionTooNew(() -> SealedSegment.open(store, PATH), PATH + "/manifest", 6, 5);
   }
 
   /// Writes 300 rows, of which row `i` has the timestamp `i + 1`.
@@ -315,38 +314,13 @@ class SegmentFilesTest {
   }
 
   @Test
-  void rejectsOlderManifestsWithoutCallingThemCorrupt() {
-    for (int version = 1; version < 4; version++) {
-      MemoryObjectStore store = new MemoryObjectStore();
-      write(store, /* stringKeys= */ false, 10);
-      setVersion(store, PATH + "/manifest", version);
-
-      assertTooOld(store);
-    }
-  }
-
-  /// An import rewrote the manifests of such files in the current version.
-  @Test
-  void rejectsFilesWithoutAChecksumTableWithoutCallingThemCorrupt() {
+  void rejectsFilesWithoutAChecksumTable() {
     MemoryObjectStore store = new MemoryObjectStore();
     write(store, /* stringKeys= */ false, 10);
     replaceEntry(store, "f102.col", /* tableOffset= */ 0, /* tableChecksum= */ 0);
 
-    assertTooOld(store);
-  }
-
-  private static void assertTooOld(ObjectStore store) {
-    for (ThrowingCallable call :
-        List.<ThrowingCallable>of(
-            () -> SealedSegment.open(store, PATH),
-            () ->
-                new ChecksumVerifier(store).isIntact(ObjectVerifier.Format.SEGMENT, PATH, null))) {
-      assertThatThrownBy(call)
-          .isInstanceOfSatisfying(
-              DbException.class,
-              e -> assertThat(e.code()).isEqualTo(ErrorCode.OPERATION_UNSUPPORTED))
-          .hasMessageContainingAll(PATH + "/manifest", "elanus export");
-    }
+    assertThatThrownBy(() -> SealedSegment.open(store, PATH))
+        .hasMessageContaining("checksum table");
   }
 
   private static void replaceEntry(

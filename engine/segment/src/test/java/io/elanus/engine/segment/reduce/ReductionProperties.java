@@ -278,7 +278,7 @@ class ReductionProperties {
           case COUNT, MIN, MAX -> true;
           case NUMBER_COUNT -> false;
           case INTEGER_SUM -> field.type().isInteger();
-          case REAL_SUM, ABSOLUTE_SUM -> isNarrow || field.type().isFloating();
+          case REAL_SUM -> isNarrow || field.type().isFloating();
         }) {
           measures.add(new Measure(operator, field));
         }
@@ -355,9 +355,15 @@ class ReductionProperties {
     };
   }
 
+  /// A reduction takes -0.0 for 0.0.
+  private static @Nullable Object valueOf(Row row, FieldSchema field) {
+    Object value = row.values.get(field);
+    return value instanceof Double real ? (Object) (real + 0.0) : value;
+  }
+
   private static List<@Nullable Object> keyValues(Reduction reduction, Row row) {
     List<@Nullable Object> values = new ArrayList<>();
-    reduction.keys().forEach(key -> values.add(row.values.get(key.field())));
+    reduction.keys().forEach(key -> values.add(valueOf(row, key.field())));
     return values;
   }
 
@@ -368,7 +374,7 @@ class ReductionProperties {
       values = key.descending() ? values.reversed() : values;
       order =
           order.thenComparing(
-              row -> row.values.get(key.field()),
+              row -> valueOf(row, key.field()),
               key.nullsFirst() ? Comparator.nullsFirst(values) : Comparator.nullsLast(values));
     }
     return rows.stream()
@@ -397,13 +403,12 @@ class ReductionProperties {
 
   private static @Nullable Object apply(Measure measure, List<Row> rows) {
     List<Object> values =
-        rows.stream().map(row -> row.values.get(measure.field())).filter(Objects::nonNull).toList();
+        rows.stream().map(row -> valueOf(row, measure.field())).filter(Objects::nonNull).toList();
     var reals = values.stream().mapToDouble(value -> ((Number) value).doubleValue());
     return switch (measure.operator()) {
       case COUNT, NUMBER_COUNT -> (Object) (long) values.size();
       case INTEGER_SUM -> (Object) values.stream().mapToLong(value -> (Long) value).sum();
       case REAL_SUM -> (Object) reals.reduce(0, Double::sum);
-      case ABSOLUTE_SUM -> (Object) reals.map(Math::abs).reduce(0, Double::sum);
       case MIN -> values.stream().min(ReductionProperties::compareValues).orElse(null);
       case MAX -> values.stream().max(ReductionProperties::compareValues).orElse(null);
     };

@@ -267,7 +267,7 @@ public final class ChannelAssigner implements AutoCloseable {
         owner(channel.pchannel),
         channel.term,
         report == null ? null : report.lastTick(),
-        report == null ? null : report.flushing());
+        report != null && report.flushing());
   }
 
   // ---- Following the members
@@ -548,7 +548,7 @@ public final class ChannelAssigner implements AutoCloseable {
     transition(channel, State.FLUSHING);
     long version = channel.version();
     PrepareHandover request = new PrepareHandover(channel.pchannel);
-    // After a failure, as with a node of an earlier release, the next owner only replays more.
+    // After a failure, the next owner only replays more.
     nodes
         .call(
             channel.owner(),

@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 /// @param node the owner, or null while the channel is being assigned
 /// @param term the latest assignment term
 /// @param lastTick the owner's latest time tick, or null if it did not respond in time
-/// @param flushing whether a flush is running or due, or null if the owner did not report that
+/// @param flushing whether the owner has reported a flush that is running or due
 public record ChannelView(
     PChannel pchannel,
     @Nullable NodeId node,
     long term,
     @Nullable HybridTs lastTick,
-    @Nullable Boolean flushing) {}
+    boolean flushing) {}

@@ -124,7 +124,8 @@ final class BroadcastTaskCodec {
       throw FormatErrors.versionTooNew("broadcast task " + id, version, VERSION);
     }
     if (version < VERSION) {
-      throw FormatErrors.tooOld("broadcast task " + id + " has format version " + version);
+      throw DbException.withMessageSuffix(
+          ErrorCode.DATA_INTEGRITY, "broadcast task " + id + " has unknown version " + version);
     }
   }
 

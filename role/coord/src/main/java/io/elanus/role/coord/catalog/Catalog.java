@@ -1,6 +1,5 @@
 package io.elanus.role.coord.catalog;
 
-import io.elanus.base.error.FormatErrors;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.DatabaseId;
 import io.elanus.base.id.IndexId;
@@ -158,9 +157,6 @@ public final class Catalog implements CatalogView {
       putSnapshot(WireJson.read(value, SnapshotMeta.class));
     } else if (key.startsWith(CatalogKeys.LOADS)) {
       putLoad(WireJson.read(value, LoadMeta.class));
-    } else if (key.equals(CatalogKeys.REPLICATION)) {
-      // Ignoring it would turn a secondary into a primary.
-      throw FormatErrors.tooOld("the catalog has the key " + key);
     } else if (key.equals(CatalogKeys.REPLICATION_STATE)) {
       putReplication(WireJson.read(value, ReplicationState.class));
     } else if (key.startsWith(CatalogKeys.RESOURCE_GROUPS)) {

@@ -40,7 +40,6 @@ public final class CatalogKeys {
   public static final String ROLES = ROOT + "role/";
   static final String GRANTS = ROOT + "grant/";
   static final String PRIVILEGE_GROUPS = ROOT + "privilege-group/";
-  public static final String REPLICATION = ROOT + "replication";
   public static final String REPLICATION_STATE = ROOT + "replication-state";
   static final String RESOURCE_GROUPS = ROOT + "resource-group/";
   public static final String FILE_RESOURCES = ROOT + "file-resource/";

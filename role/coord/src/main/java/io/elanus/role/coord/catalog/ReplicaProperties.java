@@ -100,7 +100,7 @@ public record ReplicaProperties(int replicas, List<String> groups) {
   }
 
   /// Returns the loads that differ after `changes`. An invalid change is skipped, because an ack
-  /// callback cannot fail; it can come from an earlier version, which did not validate it.
+  /// callback cannot fail.
   static List<LoadMeta> apply(Catalog catalog, List<Change> changes) {
     List<LoadMeta> loads = new ArrayList<>();
     for (Change change : changes) {

@@ -309,7 +309,7 @@ final class CompactionPlanner {
   }
 
   boolean storesDroppedField(SegmentMeta segment) {
-    return collection != null && segment.stats().mayStoreDroppedField(collection.schema());
+    return collection != null && segment.stats().storesDroppedField(collection.schema());
   }
 
   private SegmentDeletes deletesOf(SegmentMeta segment) {

@@ -11,17 +11,22 @@ public interface ClusterVersionStore {
   /// Always has the latest version.
   ClusterVersionStore LATEST = new ClusterVersionStore() {};
 
-  /// Returns the stored version, or the initial one before [MetadataGuard#start] has completed.
+  /// Returns the stored version, or the minimum before [MetadataGuard#start] has completed.
   default int current() {
     return ClusterVersion.LATEST;
   }
 
-  /// Describes the live processes that do not support [ClusterVersion#LATEST].
+  /// Returns the highest version that the coordinator supports.
+  default int latest() {
+    return ClusterVersion.LATEST;
+  }
+
+  /// Describes the live processes that do not support [#latest].
   default CompletableFuture<List<String>> outdatedProcesses() {
     return CompletableFuture.completedFuture(List.of());
   }
 
-  /// Stores [ClusterVersion#LATEST], after which older builds refuse the stores. Idempotent.
+  /// Stores [#latest], after which older builds refuse the stores. Idempotent.
   default CompletableFuture<Void> raise() {
     return CompletableFuture.completedFuture(null);
   }

@@ -93,8 +93,7 @@ final class CatalogServiceImpl implements CatalogService {
     this.files =
         new FileResourceDdl(
             catalog, runner, services.objects(), services.blocking(), services.tso());
-    this.collections =
-        new CollectionDdl(catalog, files, deps.placer(), retention, services.version(), config);
+    this.collections = new CollectionDdl(catalog, files, deps.placer(), retention, config);
     importCoord.dropFailedRestoresWith(this::dropById);
     this.alterations = new AlterCollectionDdl(catalog, files, loads, importCoord.admission());
     this.fieldDrops = new DropFieldDdl(catalog);
@@ -215,7 +214,6 @@ final class CatalogServiceImpl implements CatalogService {
         database == null ? Map.of() : PropertyKeys.databaseQuotas(database.properties()),
         runner.budget().segmentDenial(meta.id()),
         fence.get(),
-        versions.stored().current(),
         importCoord.mayBeDropped(meta.id())
             || (importCoord.lacksRestoredRows(meta.id())
                 && WritePolicy.of(meta).spansPartitions()));

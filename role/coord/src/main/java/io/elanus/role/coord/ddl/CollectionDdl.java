@@ -16,12 +16,10 @@ import io.elanus.base.work.Shares;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.catalog.ChannelPlacer;
-import io.elanus.role.coord.context.ClusterVersionStore;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.imports.ImportCoord;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.Message.CreateCollection.Restore;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.ImportStatus;
@@ -56,7 +54,6 @@ final class CollectionDdl {
   private final ChannelPlacer placer;
   private final CoordConfig config;
   private final DropRetention retention;
-  private final ClusterVersionStore version;
 
   // Reserved by in-flight creations, so that together they cannot exceed the limits.
   private int reservedCollections;
@@ -67,9 +64,7 @@ final class CollectionDdl {
       FileResourceDdl files,
       ChannelPlacer placer,
       DropRetention retention,
-      ClusterVersionStore version,
       CoordConfig config) {
-    this.version = version;
     this.retention = retention;
     this.catalog = catalog;
     this.files = files;
@@ -374,7 +369,6 @@ final class CollectionDdl {
   }
 
   DdlPlan replace(DdlRequest.ReplaceCollection request, ImportCoord imports) {
-    ClusterVersion.require(ClusterVersion.SUCCESSORS, version.current(), "replacing a collection");
     CollectionMeta old = requireByOwnName(request.database(), request.name());
     CollectionMeta successor = requireByOwnName(request.database(), request.successor());
     if (old.id().equals(successor.id())) {

@@ -200,8 +200,7 @@ public final class RootCoord {
                 deps.stores().verifier(),
                 deps.runtime().threads().blocking("coord/snapshots"),
                 tso,
-                deps.runtime().clock(),
-                deps.stores().version()),
+                deps.runtime().clock()),
             retention,
             new VersionGate(
                 deps.stores().version(), replicator.checks(), deps.nodes().streaming())),

@@ -10,14 +10,12 @@ import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.storage.object.ObjectVerifier;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
-import io.elanus.role.coord.context.ClusterVersionStore;
 import io.elanus.role.coord.context.MetadataBudget.Share;
 import io.elanus.role.coord.context.RestoreJobs;
 import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.tso.Tso;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.SnapshotMeta;
@@ -71,7 +69,6 @@ final class SnapshotDdl {
   private final ObjectVerifier verifier;
   private final Executor blocking;
   private final Tso tso;
-  private final ClusterVersionStore version;
   private final SnapshotPinDdl pins;
 
   /// The number of running exports by snapshot id.
@@ -96,7 +93,6 @@ final class SnapshotDdl {
     this.verifier = services.verifier();
     this.blocking = services.blocking();
     this.tso = services.tso();
-    this.version = services.version();
     this.pins = new SnapshotPinDdl(catalog, runner, services.clock());
   }
 
@@ -104,12 +100,7 @@ final class SnapshotDdl {
   ///
   /// @param blocking runs object store I/O
   record Services(
-      ObjectStore objects,
-      ObjectVerifier verifier,
-      Executor blocking,
-      Tso tso,
-      Clock clock,
-      ClusterVersionStore version) {}
+      ObjectStore objects, ObjectVerifier verifier, Executor blocking, Tso tso, Clock clock) {}
 
   CompletableFuture<DdlResponse> alter(CallContext context, Snapshots request) {
     return switch (request) {
@@ -230,8 +221,6 @@ final class SnapshotDdl {
           "the snapshot is from a server whose timestamps were reset more often than this one's;"
               + " restore it into a server without collections, and migrate it from there");
     }
-    ClusterVersion.require(
-        ClusterVersion.ERAS, version.current(), "a snapshot from after a reset of the timestamps");
     return tso.advanceTo(snapshotTs.atMs(tso.last().physicalMs()));
   }
 
@@ -251,11 +240,9 @@ final class SnapshotDdl {
   }
 
   private void checkParts(SnapshotMeta.@Nullable Parts parts) {
-    if (parts != null) {
-      ClusterVersion.require(ClusterVersion.RESTORES, version.current(), "a snapshot in parts");
-      if (parts.count() * MIN_JOB_BYTES_PER_PART > runner.budget().limitBytes(Share.IMPORTS)) {
-        throw runner.budget().exceeded(Share.IMPORTS);
-      }
+    if (parts != null
+        && parts.count() * MIN_JOB_BYTES_PER_PART > runner.budget().limitBytes(Share.IMPORTS)) {
+      throw runner.budget().exceeded(Share.IMPORTS);
     }
   }
 

@@ -2,12 +2,14 @@ package io.elanus.role.coord.ddl;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.FormatErrors;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.storage.object.ObjectVerifier;
 import io.elanus.role.coord.replication.FileCopy;
 import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.SnapshotMeta;
 import java.util.ArrayList;
@@ -19,10 +21,9 @@ import java.util.List;
 /// Not thread-safe. Reading and writing block on I/O.
 public final class SnapshotDirectory {
   private static final String MANIFEST = "/" + ObjectKeys.SNAPSHOT_MANIFEST;
-  private static final int VERSION = 1;
 
-  /// A reader of version 1 would ignore the parts and restore no rows.
-  private static final int VERSION_IN_PARTS = 2;
+  /// Rises with the minimum, because the manifest consists of catalog records.
+  private static final int VERSION = ClusterVersion.MINIMUM;
 
   /// A manifest is read into memory. That of a snapshot which can be restored is far smaller.
   private static final int MAX_MANIFEST_BYTES = 2 << 20;
@@ -34,6 +35,8 @@ public final class SnapshotDirectory {
 
   /// The content of `snapshot.json`. File paths are relative to the directory.
   private record Manifest(int version, SnapshotMeta snapshot) {}
+
+  private record Header(int version) {}
 
   private SnapshotDirectory(ObjectStore objects, String directory) {
     this.objects = objects;
@@ -76,8 +79,7 @@ public final class SnapshotDirectory {
 
   /// Returns the manifest of a directory that has the files of `snapshot` under their own paths.
   public static byte[] manifestOf(SnapshotMeta snapshot) {
-    int version = snapshot.contents().parts() == null ? VERSION : VERSION_IN_PARTS;
-    return WireJson.write(new Manifest(version, snapshot));
+    return WireJson.write(new Manifest(VERSION, snapshot));
   }
 
   String uri() {
@@ -120,23 +122,21 @@ public final class SnapshotDirectory {
     if (bytes > MAX_MANIFEST_BYTES) {
       throw DbException.outOfRange("size of " + uri(), bytes, 1, MAX_MANIFEST_BYTES);
     }
-    Manifest manifest;
+    byte[] json;
     try {
-      manifest = WireJson.read(objects.get(uri()), Manifest.class);
+      json = objects.get(uri());
     } catch (DbException e) {
       throw e.code() == ErrorCode.IO_KEY_NOT_FOUND
           ? DbException.withFields(ErrorCode.SNAPSHOT_NOT_FOUND, "snapshot", uri()).causedBy(e)
           : e;
     }
-    if (manifest.version() != VERSION && manifest.version() != VERSION_IN_PARTS) {
-      throw DbException.withMessagePrefix(
-          ErrorCode.OPERATION_UNSUPPORTED,
-          uri()
-              + " has version "
-              + manifest.version()
-              + ", but this server supports versions up to "
-              + VERSION_IN_PARTS);
+    int version = WireJson.read(json, Header.class).version();
+    if (version < VERSION) {
+      throw FormatErrors.tooOld("the snapshot " + uri(), "restore it with that build");
     }
-    return manifest.snapshot().relocate(path -> root + "/" + path);
+    if (version > VERSION) {
+      throw FormatErrors.versionTooNew(uri(), version, VERSION);
+    }
+    return WireJson.read(json, Manifest.class).snapshot().relocate(path -> root + "/" + path);
   }
 }

@@ -4,25 +4,24 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.role.coord.context.ClusterVersionStore;
 import io.elanus.role.coord.replication.TopologyChecks;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.ServiceRegistry;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/// Raises the [ClusterVersion] once all processes and secondaries support it (rule S-08). The
-/// version is local to a cluster, so it is not broadcast.
+/// Raises the [io.elanus.wire.meta.ClusterVersion] once all processes and secondaries support it
+/// (rule S-08). The version is local to a cluster, so it is not broadcast.
 ///
 /// Thread-safe.
 record VersionGate(
     ClusterVersionStore stored, TopologyChecks topology, ServiceRegistry<?> members) {
   CompletableFuture<CatalogService.VersionStatus> serve(boolean raise) {
-    if (stored.current() == ClusterVersion.LATEST) {
+    if (stored.current() == stored.latest()) {
       return CompletableFuture.completedFuture(status(List.of()));
     }
     return topology
-        .outdatedSecondaries()
+        .outdatedSecondaries(stored.latest())
         .thenCompose(secondaries ->
             stored
                 .outdatedProcesses()
@@ -43,6 +42,6 @@ record VersionGate(
   }
 
   private CatalogService.VersionStatus status(List<String> obstacles) {
-    return new CatalogService.VersionStatus(stored.current(), ClusterVersion.LATEST, obstacles);
+    return new CatalogService.VersionStatus(stored.current(), stored.latest(), obstacles);
   }
 }

@@ -1,6 +1,5 @@
 package io.elanus.role.coord.imports;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorText;
 import io.elanus.base.id.CollectionId;
@@ -31,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// @param commit the copies of the job's CommitImport message, whose ticks replace `ts`; empty if
 ///   it was not committed through the WAL
 record ImportJob(
-    @JsonProperty("order") Request request,
+    Request request,
     ImportPhase phase,
     HybridTs ts,
     int registered,
@@ -46,7 +45,7 @@ record ImportJob(
   private static final int MAX_SUMMARY_REASON_CHARS = 1024;
 
   ImportJob {
-    commit = commit == null ? List.of() : List.copyOf(commit); // Earlier builds omit it.
+    commit = List.copyOf(commit);
   }
 
   /// The snapshot that a job restores.
@@ -79,7 +78,7 @@ record ImportJob(
       long deadlineMs) {
     Request {
       files = files.stream().map(List::copyOf).toList();
-      options = options == null ? Map.of() : Map.copyOf(options);
+      options = Map.copyOf(options);
     }
   }
 

@@ -159,7 +159,7 @@ public final class IndexBuilds {
     if (IndexFilePolicy.isMissing(record.meta(), index, collection, minRows)) {
       return builds;
     }
-    return IndexFilePolicy.isRetired(record.meta(), index, collection) ? rebuilds : null;
+    return IndexFilePolicy.isRetired(record.meta(), index) ? rebuilds : null;
   }
 
   private SegmentAttemptLog attemptsOf(SegmentRecord record, IndexId index) {
@@ -270,7 +270,7 @@ public final class IndexBuilds {
 
     /// Fails a rebuild that an older release has run, so that it moves to another node or waits.
     private static IndexBuilt requireCurrent(IndexBuilt built, BuildIndex request) {
-      if (IndexFilePolicy.isRetired(built.index(), request.index(), request.collection())) {
+      if (IndexFilePolicy.isRetired(built.index(), request.index())) {
         throw DbException.withMessageSuffix(
             ErrorCode.SERVICE_UNAVAILABLE, "the DataNode builds a retired version of the index");
       }

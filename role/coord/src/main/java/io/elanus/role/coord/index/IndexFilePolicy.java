@@ -1,7 +1,6 @@
 package io.elanus.role.coord.index;
 
 import io.elanus.base.id.FieldId;
-import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
@@ -59,16 +58,13 @@ public final class IndexFilePolicy {
   }
 
   /// Returns whether the segment has a file for this index that should be rebuilt.
-  static boolean isRetired(SegmentMeta segment, IndexMeta index, CollectionMeta collection) {
+  static boolean isRetired(SegmentMeta segment, IndexMeta index) {
     SegmentIndexMeta built = builtIndex(segment, index);
-    return built != null && isRetired(built, index, collection);
+    return built != null && isRetired(built, index);
   }
 
-  static boolean isRetired(SegmentIndexMeta built, IndexMeta index, CollectionMeta collection) {
-    FieldSchema field = collection.schema().field(index.fieldId());
-    return field != null
-        && !built.path().isEmpty()
-        && built.version() < IndexVersions.current(index, field, built.rows());
+  static boolean isRetired(SegmentIndexMeta built, IndexMeta index) {
+    return !built.path().isEmpty() && built.version() < IndexVersions.current(index);
   }
 
   /// Returns the segment with those of `indexes` that are built or need no file. Of the latter, one

@@ -1,7 +1,6 @@
 package io.elanus.role.coord.load;
 
 import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.ErrorText;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.id.NodeId;
@@ -385,15 +384,7 @@ final class DelegatorSession {
     node = target;
     call(
         "park " + vchannel,
-        // A node of an earlier release lacks the call.
-        context ->
-            delegators
-                .node(target)
-                .park(context, request)
-                .exceptionallyCompose(failure ->
-                    Futures.errorOf(failure).code() == ErrorCode.UNIMPLEMENTED
-                        ? CompletableFuture.completedFuture(Done.INSTANCE)
-                        : CompletableFuture.failedFuture(failure)),
+        context -> delegators.node(target).park(context, request),
         _ -> {
           parked = next;
           onAcked.run();

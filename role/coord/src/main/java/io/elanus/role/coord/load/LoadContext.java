@@ -10,14 +10,12 @@ import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.task.Coalescer;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.role.coord.task.NodePenalties;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.ServiceRegistry;
 import java.time.Duration;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -65,7 +63,6 @@ final class LoadContext {
   /// The QueryNodes that may have followers of which this coordinator does not know yet.
   final Set<NodeId> unsurveyed = new TreeSet<>();
 
-  private final IntSupplier clusterVersion;
   private long lastVersion;
 
   LoadContext(
@@ -82,7 +79,6 @@ final class LoadContext {
     this.delegators = deps.nodes().delegators();
     this.queryNodes = deps.nodes().queryNodes();
     this.owners = owners;
-    this.clusterVersion = deps.stores().version()::current;
     this.replicaNodes = replicaNodes;
     this.isBeingAltered = isBeingAltered;
     this.config = config;
@@ -113,7 +109,7 @@ final class LoadContext {
 
   /// Returns whether QueryNodes can run delegators.
   boolean supportsFollowers() {
-    return delegators.isRemote() && clusterVersion.getAsInt() >= ClusterVersion.FOLLOWERS;
+    return delegators.isRemote();
   }
 
   long nextVersion() {

@@ -2,7 +2,6 @@ package io.elanus.role.coord.replication;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.elanus.base.bytes.Sha256;
-import io.elanus.base.column.SegmentStats;
 import io.elanus.base.id.CollectionId;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.wire.codec.WireJson;
@@ -47,16 +46,10 @@ record CatalogImage(
   @JsonIgnoreProperties({"createdTs", "updateTs"})
   private interface WithoutTimestamps {}
 
-  /// Builds of cluster version 3 may lack this component, and drop it from what they receive.
-  @JsonIgnoreProperties("fields")
-  private interface WithoutStoredFields {}
-
-  /// Clusters on different builds compare their digests, so a new component must be ignored here.
+  /// Clusters of different releases compare their digests, so a component that a later cluster
+  /// version adds must be ignored here.
   private static final JsonMapper DIGEST_MAPPER =
-      WireJson.builder()
-          .addMixIn(Object.class, WithoutTimestamps.class)
-          .addMixIn(SegmentStats.class, WithoutStoredFields.class)
-          .build();
+      WireJson.builder().addMixIn(Object.class, WithoutTimestamps.class).build();
 
   /// Reads the catalog. The image is consistent if no ack callback runs meanwhile.
   static CatalogImage of(Catalog catalog, boolean withRetained) {

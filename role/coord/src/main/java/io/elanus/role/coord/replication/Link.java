@@ -323,7 +323,7 @@ final class Link implements LogSession.Owner {
     }
     String mismatch =
         TargetChecks.mismatch(
-            target.cluster(), remote, target.draining() ? ClusterVersion.INITIAL : deps.version());
+            target.cluster(), remote, target.draining() ? ClusterVersion.MINIMUM : deps.version());
     String obstacle =
         TargetChecks.copyObstacle(deps.state().config(), id(), remote.state(), remote.contents());
     String exposure = TargetChecks.exposure(remote, deps.requiresLogin());

@@ -150,8 +150,7 @@ public record ReplicationDeps(
 
   /// Throws OPERATION_UNSUPPORTED unless all processes can restore a backup of `backupVersion`.
   void requireVersionToRestore(int backupVersion) {
-    ClusterVersion.require(
-        Math.max(ClusterVersion.RESTORES, backupVersion), version(), "this restore");
+    ClusterVersion.require(backupVersion, version(), "this restore");
   }
 
   Clock clock() {

@@ -5,7 +5,6 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ReplicateConfig.Cluster;
 import io.elanus.wire.meta.ReplicationState;
@@ -65,19 +64,19 @@ public final class TopologyChecks {
         });
   }
 
-  /// Describes the secondaries that are not known to have [ClusterVersion#LATEST].
-  public CompletableFuture<List<String>> outdatedSecondaries() {
+  /// Describes the secondaries that are not known to have the cluster version `version`.
+  public CompletableFuture<List<String>> outdatedSecondaries(int version) {
     return deps.loop()
         .submit(() ->
             Futures.allAsList(
                 deps.state().targets().stream()
                     .filter(target -> !target.draining())
-                    .map(target -> versionObstacle(target.cluster()))
+                    .map(target -> versionObstacle(target.cluster(), version))
                     .toList()))
         .thenApply(found -> found.stream().flatMap(Optional::stream).toList());
   }
 
-  private CompletableFuture<Optional<String>> versionObstacle(Cluster target) {
+  private CompletableFuture<Optional<String>> versionObstacle(Cluster target, int version) {
     PeerClient peer = new PeerClient(deps, target, deps.state().config());
     return deps.loop()
         .rpc("a replication call", DESCRIBE_TIMEOUT, peer::describe)
@@ -85,7 +84,7 @@ public final class TopologyChecks {
           peer.close();
           return Optional.ofNullable(
               failure == null
-                  ? TargetChecks.mismatch(target, remote, ClusterVersion.LATEST)
+                  ? TargetChecks.mismatch(target, remote, version)
                   : "the version of the secondary "
                       + target.id()
                       + " is unknown: "

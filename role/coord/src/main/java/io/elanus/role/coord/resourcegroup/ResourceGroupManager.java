@@ -17,14 +17,12 @@ import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /// Tracks which live QueryNodes belong to which resource group, and to which replica within it.
 /// Stopping nodes belong to none. Membership is persisted because recomputing it after a failover
@@ -107,7 +105,7 @@ public final class ResourceGroupManager implements ReplicaNodes {
   }
 
   /// The stored form: nodes by group name, and their splits among replicas.
-  record GroupNodes(Map<String, List<NodeId>> nodes, @Nullable List<ReplicaSplit> splits) {
+  record GroupNodes(Map<String, List<NodeId>> nodes, List<ReplicaSplit> splits) {
     static final GroupNodes NONE = new GroupNodes(Map.of(), List.of());
   }
 
@@ -118,9 +116,7 @@ public final class ResourceGroupManager implements ReplicaNodes {
       Map<String, List<NodeId>> nodes,
       List<ReplicaSplit> splits) {
     private static Membership restored(GroupNodes stored) {
-      // Earlier builds omit the splits.
-      return new Membership(
-          List.of(), List.of(), stored.nodes, Objects.requireNonNullElse(stored.splits, List.of()));
+      return new Membership(List.of(), List.of(), stored.nodes, stored.splits);
     }
 
     private GroupNodes stored() {

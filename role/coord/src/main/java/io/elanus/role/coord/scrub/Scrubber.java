@@ -261,7 +261,7 @@ public final class Scrubber {
   }
 
   /// Verifies the file that `error`, the failure of the load `request`, blames. If it blames none,
-  /// as with a QueryNode of an earlier version, all files of the load are verified.
+  /// all files of the load are verified.
   public void suspect(CollectionId collection, LoadSegment request, DbException error) {
     String key = error.objectKey();
     if (key != null) {

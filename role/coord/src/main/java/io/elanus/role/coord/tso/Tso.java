@@ -12,7 +12,6 @@ import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.context.Leadership;
 import io.elanus.role.coord.context.Timeline;
 import io.elanus.wire.codec.WireJson;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.TsoService;
 import io.micrometer.core.instrument.FunctionCounter;
@@ -146,8 +145,7 @@ public final class Tso implements TsoService, AutoCloseable {
   /// completes.
   ///
   /// @param resetOn the date in UTC on which timestamps that are far ahead of the clock are reset
-  /// @param clusterVersion must be at least [ClusterVersion#ERAS] for a reset
-  public CompletableFuture<Void> start(String resetOn, int clusterVersion) {
+  public CompletableFuture<Void> start(String resetOn) {
     CompletableFuture<Void> timestamps =
         store
             .get(TIMELINE_KEY)
@@ -157,7 +155,7 @@ public final class Tso implements TsoService, AutoCloseable {
             })
             .thenCompose(bound -> {
               lastTimestamp.set(Math.max(0, bound - 1));
-              return save(timelineAtStart(resetOn, clusterVersion));
+              return save(timelineAtStart(resetOn));
             })
             .thenCompose(_ -> timestampBound.extend(Math.max(lastTimestamp.get(), now()) + 2));
     CompletableFuture<Void> ids =
@@ -174,7 +172,7 @@ public final class Tso implements TsoService, AutoCloseable {
         });
   }
 
-  private Timeline timelineAtStart(String resetOn, int clusterVersion) {
+  private Timeline timelineAtStart(String resetOn) {
     long nowMs = clock.wallMs();
     // A predecessor may have stopped between storing a timeline and storing its bound.
     lastTimestamp.accumulateAndGet(timeline.reset().value(), Math::max);
@@ -184,10 +182,6 @@ public final class Tso implements TsoService, AutoCloseable {
       ignoredReset =
           ". elanus.clock.resetOn=%s was ignored, because the date in UTC at the start was %s"
               .formatted(resetOn, today);
-    } else if (clusterVersion < ClusterVersion.ERAS) {
-      ignoredReset =
-          ". A reset requires cluster version %d; run 'elanus upgrade' before that restart"
-              .formatted(ClusterVersion.ERAS);
     } else if (leadMs() > HybridTs.MAX_LEAD_MS
         && last.era() < HybridTs.MAX_ERA
         && resetOn.equals(today)) {

@@ -25,7 +25,6 @@ import io.elanus.testkit.TestThreads;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.service.CallContext;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -91,7 +90,7 @@ final class BroadcastFixture {
       threads.await(store.acquireTerm());
       Tso tso =
           new Tso(threads, store, new ChannelTerms(), Leadership.SOLE, new SimpleMeterRegistry());
-      threads.await(tso.start(/* resetOn= */ "", ClusterVersion.LATEST));
+      threads.await(tso.start(/* resetOn= */ ""));
       AckCallbacks callbacks = new AckCallbacks();
       callbacks.on(Message.DropPartition.class, this::apply);
       callbacks.on(Message.AlterReplicateConfig.class, (m, _) -> alterReplication(m.after()));

@@ -548,7 +548,7 @@ class CompactionTest {
         DataCoordFixture.stats(
             1,
             /* rows= */ 5000,
-            new SegmentStats.Quintiles(NUMBER_FIELD, expiryTimes, /* min= */ null)));
+            new SegmentStats.Quintiles(NUMBER_FIELD, expiryTimes, /* min= */ 0)));
     fixture.flush(2, location, DataCoordFixture.stats(2, /* rows= */ 5000));
     fixture.checkpoint(SHARD_0, HybridTs.of(start + 3 * day, 0).value());
     fixture.dataNode.compactedRows = 4000;

@@ -32,8 +32,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/// Tests which segments are compacted after schema changes. The fake DataNode does not record the
-/// fields of its outputs, like that of an earlier build.
+/// Tests which segments are compacted after schema changes.
 final class SchemaCompactionTest {
   private static final int FULL = 1_000_000;
   private static final int FINISHED = 3;
@@ -169,8 +168,8 @@ final class SchemaCompactionTest {
   }
 
   @Test
-  void rewritesSegmentsWithUnknownFieldsOnlyAfterADrop() {
-    fixture.flush(1, FULL);
+  void findsADroppedFieldAfterARestart() {
+    flush(1, FULL, schema());
     alter(with("extra"));
     fixture.threads.advance(Duration.ofHours(1));
     assertThat(fixture.dataNode.tasksStarted).isZero();
@@ -185,7 +184,9 @@ final class SchemaCompactionTest {
   @Test
   void manualCompactionWaitsForOneThatStartedBeforeTheDrop() {
     fixture.dataNode.autoComplete = false;
-    fixture.flushFourSmallSegments();
+    for (int id = 1; id <= 4; id++) {
+      flush(id, /* rows= */ 100, schema());
+    }
     fixture.threads.advance(Duration.ofSeconds(10));
     alter(without("num"));
 

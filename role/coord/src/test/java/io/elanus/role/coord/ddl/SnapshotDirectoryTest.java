@@ -162,17 +162,9 @@ class SnapshotDirectoryTest {
     }
     objects.put("b/snapshot.json", "{\"version\": 3}".getBytes(StandardCharsets.UTF_8));
     assertThatThrownBy(() -> SnapshotDirectory.of(objects, "b").read())
-        .hasMessageContaining("version 3");
-  }
-
-  @Test
-  void writesAManifestInPartsWithItsOwnVersion() {
-    var contents =
-        new SnapshotMeta.Contents(
-            new HybridTs(30), List.of(), List.of(), new SnapshotMeta.Parts("", /* count= */ 1));
-
-    assertThat(SnapshotDirectory.manifestOf(snapshot().withContents(contents)))
-        .asString(StandardCharsets.UTF_8)
-        .contains("\"version\":2");
+        .hasMessageContainingAll("development build", "elanus export");
+    objects.put("b/snapshot.json", "{\"version\": 99}".getBytes(StandardCharsets.UTF_8));
+    assertThatThrownBy(() -> SnapshotDirectory.of(objects, "b").read())
+        .hasMessageContaining("version 99");
   }
 }

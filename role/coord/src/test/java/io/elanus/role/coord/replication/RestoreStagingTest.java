@@ -12,7 +12,6 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.Coordinator;
-import io.elanus.role.coord.context.ClusterVersionStore;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.ddl.SnapshotDirectory;
 import io.elanus.role.coord.fixture.CoordinatorFixture;
@@ -145,24 +144,11 @@ class RestoreStagingTest {
   }
 
   @Test
-  void rejectsRestoresThatAnEarlierBuildWouldMisread() {
-    instance.ddl(CoordinatorFixture.newCollection("source"));
-    DdlRequest inParts = restoreInParts(/* count= */ 1);
-    instance.coordinator.close();
-    fixture.version =
-        new ClusterVersionStore() {
-          @Override
-          public int current() {
-            return ClusterVersion.INITIAL;
-          }
-        };
-    instance = fixture.start();
-
-    assertThat(instance.expectFailure(inParts)).hasMessageContaining("elanus upgrade");
+  void rejectsABackupOfAHigherClusterVersion() {
     for (ReplicationRequest begin :
         List.of(
-            new BeginStaging(ClusterVersion.INITIAL),
-            new BeginRestore(new HybridTs(1), ClusterVersion.INITIAL, /* idCount= */ 0))) {
+            new BeginStaging(ClusterVersion.TESTING),
+            new BeginRestore(new HybridTs(1), ClusterVersion.TESTING, /* idCount= */ 0))) {
       assertThatThrownBy(() -> call(begin)).hasMessageContaining("elanus upgrade");
     }
   }

@@ -16,7 +16,6 @@ import io.elanus.role.coord.context.Leadership;
 import io.elanus.testkit.ManualClock;
 import io.elanus.testkit.Scale;
 import io.elanus.testkit.TestThreads;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.TsoService.AllocId;
 import io.elanus.wire.service.TsoService.AllocTimestamp;
@@ -49,7 +48,6 @@ class TsoTest {
   private final FaultyMetaStore meta =
       new FaultyMetaStore(new MemoryMetaStore(threads.clock(), threads.timers()));
   private final ChannelTerms terms = new ChannelTerms();
-  private int clusterVersion = ClusterVersion.LATEST;
 
   /// Starts an oracle under a new term, which deposes the previous one.
   private Tso open() {
@@ -60,7 +58,7 @@ class TsoTest {
     FencedStore store = new FencedStore(meta);
     threads.await(store.acquireTerm());
     Tso tso = new Tso(threads, store, terms, Leadership.SOLE, new SimpleMeterRegistry());
-    threads.await(tso.start(resetOn, clusterVersion));
+    threads.await(tso.start(resetOn));
     return tso;
   }
 
@@ -176,22 +174,6 @@ class TsoTest {
   }
 
   @Test
-  void resetsOnlyOnceTheClusterVersionHasEras() {
-    long realMs = nowMs();
-    threads.clock().setWallMs(realMs + YEAR_MS);
-    alloc(open(), 1);
-    threads.clock().setWallMs(realMs);
-
-    clusterVersion = ClusterVersion.INITIAL;
-    Tso gated = open(today());
-    assertThat(alloc(gated, 1).era()).isZero();
-    assertThat(gated.problem().orElseThrow()).contains("run 'elanus upgrade'");
-
-    clusterVersion = ClusterVersion.ERAS;
-    assertThat(alloc(open(today()), 1).era()).isOne();
-  }
-
-  @Test
   void followsAnotherClusterIntoItsEra() {
     Tso tso = open();
     HybridTs foreign = HybridTs.of(nowMs() - YEAR_MS, 0).nextEra();
@@ -234,7 +216,7 @@ class TsoTest {
     FencedStore store = new FencedStore(meta);
     threads.await(store.acquireTerm());
     Tso tso = new Tso(threads, store, terms, held::get, new SimpleMeterRegistry());
-    threads.await(tso.start(/* resetOn= */ "", clusterVersion));
+    threads.await(tso.start(/* resetOn= */ ""));
     HybridTs last = alloc(tso, 1);
 
     held.set(false);
@@ -402,7 +384,7 @@ class TsoTest {
       FencedStore store = new FencedStore(new MemoryMetaStore(system.clock(), system.timers()));
       store.acquireTerm().join();
       Tso tso = new Tso(system, store, terms, Leadership.SOLE, new SimpleMeterRegistry());
-      tso.start(/* resetOn= */ "", clusterVersion).join();
+      tso.start(/* resetOn= */ "").join();
       // The first and last timestamp of each allocation.
       List<long[]> ranges = new ArrayList<>();
       CountDownLatch ended = new CountDownLatch(4);

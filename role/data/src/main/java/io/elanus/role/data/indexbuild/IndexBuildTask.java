@@ -80,7 +80,7 @@ public final class IndexBuildTask {
           isJson
               ? ShreddedFile.write(store, request.path(), field.id(), column, workspace)
               : TermFile.write(store, request.path(), field, column, workspace);
-      int version = IndexVersions.current(index, field, segment.rows());
+      int version = IndexVersions.current(index);
       return new SegmentIndexMeta(
           index.id(), field.id(), request.path(), sizeBytes, segment.rows(), version);
     } finally {
@@ -149,7 +149,7 @@ public final class IndexBuildTask {
           request.path(),
           VectorIndexFormat.sizeBytes(built),
           segment.rows(),
-          field == null ? 0 : IndexVersions.current(index, field, segment.rows()));
+          IndexVersions.current(index));
     } finally {
       // The build has returned, so nothing reads the mapped vectors any more.
       segment.release();

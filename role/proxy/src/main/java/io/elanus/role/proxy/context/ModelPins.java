@@ -21,8 +21,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// [Pins][ModelId] the installed weights in the functions that have no digest. Those come from an
-/// earlier release, or were created before their model was installed.
+/// [Pins][ModelId] the installed weights in the functions that have no digest. Those were created
+/// before their model was installed.
 ///
 /// Thread-safe.
 public final class ModelPins {

@@ -248,11 +248,11 @@ final class AggregationExecutor {
             source.collection.primaryKey(),
             deps.config().requests().maxGroups());
     Reduction reduction = aggregation.reduction();
-    // Only the nodes of earlier builds decline to group.
+    // Shards may decline to sort, but never to group.
     return pushDown(context, source, reduction)
         .thenCompose(snapshot ->
             merge(snapshot, reduction)
-                .thenCompose(merged -> orScan(merged, snapshot, reduction))
+                .thenApply(Optional::orElseThrow)
                 .thenCompose(groups ->
                     snapshot.step(
                         Columns.sizeBytes(groups),

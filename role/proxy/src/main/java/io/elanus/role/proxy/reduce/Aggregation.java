@@ -129,12 +129,10 @@ public final class Aggregation {
     return out.build();
   }
 
-  /// The nodes of earlier builds report an overflow as null.
   private static boolean hasOverflowed(Column sums, Column realSums) {
-    return sums.hasNulls()
-        || IntStream.range(0, sums.rows())
-            .anyMatch(i ->
-                Math.abs(realSums.doubleAt(i) - (double) sums.longAt(i)) > OVERFLOW_DIFFERENCE);
+    return IntStream.range(0, sums.rows())
+        .anyMatch(
+            i -> Math.abs(realSums.doubleAt(i) - (double) sums.longAt(i)) > OVERFLOW_DIFFERENCE);
   }
 
   /// Copies the values at the offsets `rows`.

@@ -111,12 +111,6 @@ public record RankedRows(int[] counts, PrimaryKeys keys, float[] scores, Source 
     return new RankedRows(counts, keys.take(rows), taken, source.take(rows));
   }
 
-  /// Returns whether `field` has been fetched.
-  public boolean has(FieldSchema field) {
-    return source.sourceOf(field.id()).fields.stream()
-        .allMatch(batch -> batch.column(field.id()) != null);
-  }
-
   /// Returns the values of `field` in result order. The field must have been fetched.
   public Column column(FieldSchema field) {
     Source fieldSource = source.sourceOf(field.id());

@@ -69,7 +69,6 @@ record RecallTarget(double value, boolean isExplicit) {
     return property(collection.meta().options().properties(), ofDatabase);
   }
 
-  /// An invalid value counts as absent, because an earlier release may have stored it.
   private static double property(Map<String, String> properties, double fallback) {
     String text = properties.get(SEARCH_RECALL);
     Double value = text == null ? null : RequestParams.tryParseRecall(text);

@@ -5,7 +5,6 @@ import io.elanus.base.random.Rng;
 import io.elanus.base.schema.MetricType;
 import io.elanus.role.proxy.validation.ReadLimits;
 import io.elanus.role.proxy.validation.RequestParams;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -22,11 +21,6 @@ import org.jspecify.annotations.Nullable;
 /// @param tiedScore if not null, restricts the search to the hits with exactly this score
 record SearchIterator(
     String token, int batchSize, @Nullable Float lastBound, @Nullable Float tiedScore) {
-  /// Index parameters that the shards of an earlier release reject below top-k. The client chose
-  /// them for its batch size, but a page searches for more hits than that.
-  private static final List<String> SEARCH_WIDTH_PARAMS =
-      List.of("ef", "search_list", "search_list_size", "reorder_k");
-
   /// Returns the iterator, or null unless `search_iter_v2` is set.
   static @Nullable SearchIterator parse(
       Map<String, String> params, boolean iterator, long offset, ReadLimits limits, Rng rng) {
@@ -112,15 +106,9 @@ record SearchIterator(
     return metric.isLargerBetter() ? Math.nextDown(score) : Math.nextUp(score);
   }
 
-  /// Returns `params` adjusted to search for `k` hits in the score range after the previous page.
-  Map<String, String> pageParams(Map<String, String> params, MetricType metric, int k) {
+  /// Returns `params` adjusted to search the score range after the previous page.
+  Map<String, String> pageParams(Map<String, String> params, MetricType metric) {
     Map<String, String> bounded = new TreeMap<>(params);
-    for (String width : SEARCH_WIDTH_PARAMS) {
-      Float supplied = parseFloat(params.get(width));
-      if (supplied != null && supplied >= batchSize && supplied < k) {
-        bounded.put(width, Integer.toString(k));
-      }
-    }
     // `range_filter` is the best score to return (inclusive), and `radius` the worst (exclusive).
     if (tiedScore != null) {
       bounded.put("range_filter", Float.toString(tiedScore));

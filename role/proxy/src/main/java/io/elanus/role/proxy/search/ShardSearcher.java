@@ -133,7 +133,7 @@ final class ShardSearcher {
         metric,
         plan.queries(),
         plan.window().depth(),
-        iterator == null ? params : iterator.pageParams(params, metric, plan.window().depth()),
+        iterator == null ? params : iterator.pageParams(params, metric),
         options);
   }
 

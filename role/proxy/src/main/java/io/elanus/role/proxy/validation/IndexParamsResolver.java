@@ -166,7 +166,7 @@ public final class IndexParamsResolver {
   }
 
   /// Validates the stored build parameters of an index on `field`, whose defaults are filled in.
-  /// Accepts values that an earlier version stored, or that a schema change has made obsolete.
+  /// Accepts values that a schema change has made obsolete.
   ///
   /// @throws DbException PARAMETER_INVALID or PARAMETER_MISSING
   public static void checkStored(FieldSchema field, Map<String, String> build) {

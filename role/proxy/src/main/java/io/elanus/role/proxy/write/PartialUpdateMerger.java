@@ -38,8 +38,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Function;
-import java.util.function.IntToLongFunction;
 
 /// Completes the rows of a partial upsert: reads the stored rows at a timestamp and fills in the
 /// omitted fields. Dynamic fields are merged key by key, and arrays according to their [ArrayOp]. A
@@ -146,48 +144,22 @@ final class PartialUpdateMerger {
       return shardReader.readRows(
           context, collection, shards, partitions, guarantee, filter, outputs);
     }
-    Function<List<FieldId>, CompletableFuture<RankedRows>> read =
-        ids ->
-            shardReader.readRowsOfAllPartitions(
-                context, collection, shards, guarantee, filter, ids);
-    return keepsPartition ? withPartitionIds(read, outputs) : read.apply(outputs);
-  }
-
-  private static CompletableFuture<RankedRows> withPartitionIds(
-      Function<List<FieldId>, CompletableFuture<RankedRows>> read, List<FieldId> outputs) {
-    List<FieldId> all = new ArrayList<>(outputs);
-    all.add(CollectionSchema.PARTITION.id());
-    // A delegator of the previous release does not know the pseudo-field.
-    return read.apply(all)
-        .exceptionallyCompose(failure ->
-            WireStatus.classify(failure).code() == ErrorCode.FIELD_NOT_FOUND
-                ? read.apply(outputs)
-                : CompletableFuture.failedFuture(failure));
-  }
-
-  /// Returns the partition id of each row, or 0 if its node does not report it.
-  private static IntToLongFunction partitionIds(RankedRows rows) {
-    return rows.has(CollectionSchema.PARTITION)
-        ? rows.column(CollectionSchema.PARTITION)::longAt
-        : _ -> 0;
+    List<FieldId> ids = new ArrayList<>(outputs);
+    if (keepsPartition) {
+      ids.add(CollectionSchema.PARTITION.id());
+    }
+    return shardReader.readRowsOfAllPartitions(context, collection, shards, guarantee, filter, ids);
   }
 
   /// Groups the rows by the partition of their stored row. New ones go to the default partition.
   private static Map<PartitionId, RowList> partitionsOf(
       KeyedRows.Input input, Map<Object, Integer> rowOf, RankedRows stored) {
-    IntToLongFunction ids = partitionIds(stored);
+    Column ids = stored.column(CollectionSchema.PARTITION);
     Map<PartitionId, RowList> groups = new TreeMap<>();
     for (int i = 0; i < input.keys().size(); i++) {
       Integer row = rowOf.get(input.keys().keyAt(i));
-      long id = row == null ? 0 : ids.applyAsLong(row);
-      if (row != null && id == 0 && input.collection().meta().partitions().size() > 1) {
-        throw DbException.withMessageSuffix(
-            ErrorCode.SERVICE_UNAVAILABLE,
-            "a partial update must name its partition until all nodes have been upgraded");
-      }
-      groups
-          .computeIfAbsent(id == 0 ? input.partition() : new PartitionId(id), _ -> new RowList())
-          .add(i);
+      PartitionId partition = row == null ? input.partition() : new PartitionId(ids.longAt(row));
+      groups.computeIfAbsent(partition, _ -> new RowList()).add(i);
     }
     return groups;
   }
@@ -206,30 +178,23 @@ final class PartialUpdateMerger {
     String filter = KeyFilter.expression(collection.primaryKey(), input.keys());
     Set<VChannel> shards = RowRouter.shardsOf(collection, input.keys());
     // As in Milvus, existing rows can be updated while other partitions are released.
-    Function<List<FieldId>, CompletableFuture<RankedRows>> read =
-        ids ->
-            rowOf.size() == input.keys().size()
-                ? shardReader.readRows(
-                    context,
-                    collection,
-                    shards,
-                    /* partitions= */ List.of(),
-                    guarantee,
-                    filter,
-                    ids)
-                : shardReader.readRowsOfAllPartitions(
-                    context, collection, shards, guarantee, filter, ids);
-    return withPartitionIds(read, /* outputs= */ List.of())
-        .exceptionally(failure -> {
-          throw WireStatus.classify(failure)
-              .inContext("failed to query the other partitions, since the request names none");
-        })
+    List<FieldId> ids = List.of(CollectionSchema.PARTITION.id());
+    CompletableFuture<RankedRows> read =
+        rowOf.size() == input.keys().size()
+            ? shardReader.readRows(
+                context, collection, shards, /* partitions= */ List.of(), guarantee, filter, ids)
+            : shardReader.readRowsOfAllPartitions(
+                context, collection, shards, guarantee, filter, ids);
+    return read.exceptionally(
+            failure -> {
+              throw WireStatus.classify(failure)
+                  .inContext("failed to query the other partitions, since the request names none");
+            })
         .thenAccept(newest -> {
-          IntToLongFunction ids = partitionIds(newest);
+          Column partitions = newest.column(CollectionSchema.PARTITION);
           for (int row = 0; row < newest.keys().size(); row++) {
             Object key = newest.keys().keyAt(row);
-            long id = ids.applyAsLong(row);
-            if (!rowOf.containsKey(key) || (id != 0 && id != input.partition().value())) {
+            if (!rowOf.containsKey(key) || partitions.longAt(row) != input.partition().value()) {
               throw DbException.invalid(
                   "the newest row of primary key %s is not in the default partition; name the partition to update"
                       .formatted(ErrorText.abbreviate(key.toString(), 256)));

@@ -9,7 +9,6 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.memory.SharedCache;
 import io.elanus.role.proxy.node.FakeCluster;
 import io.elanus.testkit.ManualClock;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import java.util.ArrayList;
@@ -48,7 +47,6 @@ class CollectionCacheTest {
         Map.of(),
         /* writeDenial= */ null,
         /* fence= */ null,
-        ClusterVersion.LATEST,
         /* awaitsRestore= */ false);
   }
 

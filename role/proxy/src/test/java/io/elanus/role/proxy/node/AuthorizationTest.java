@@ -32,7 +32,6 @@ import io.elanus.wire.access.Caller;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.RbacMeta;
@@ -159,7 +158,6 @@ final class AuthorizationTest {
                   Map.of(),
                   /* writeDenial= */ null,
                   /* fence= */ null,
-                  ClusterVersion.LATEST,
                   /* awaitsRestore= */ false));
     }
 

@@ -30,7 +30,6 @@ import io.elanus.testkit.TestThreads;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.message.WriteHeader;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.meta.IndexMeta;
@@ -492,7 +491,6 @@ public final class FakeCluster {
               PropertyKeys.databaseQuotas(databaseProperties),
               writeDenial,
               /* fence= */ null,
-              ClusterVersion.LATEST,
               /* awaitsRestore= */ false));
     }
 

@@ -68,7 +68,7 @@ class QueryAggregationProperties {
         Long n = rng.nextInt(5) == 0 ? null : (Long) (long) (rng.nextInt(9) - 4);
         rows.add(new Row(rows.size(), n, "s" + rng.nextInt(4), rng.nextInt(100) / 4.0));
       }
-      // It stands for a node of an earlier build, and often does not exist.
+      // It declines to sort, and often does not exist.
       int decliningShard = rng.nextInt(2 * shards);
       // Rows that a sort must skip for a newer one on another QueryNode. More appear between the
       // rounds.
@@ -125,7 +125,9 @@ class QueryAggregationProperties {
           new ReadResponse.Reduced(
               reducer.result(), /* mayRepeatKeys= */ reduction.sortsRows() && !older.isEmpty());
       return new ReadResponse.Counted(
-          found.size(), FakeCluster.cost(count), declines ? null : reduced);
+          found.size(),
+          FakeCluster.cost(count),
+          declines && reduction.sortsRows() ? null : reduced);
     }
 
     private static ReadResponse toResponse(ReadRequest.Query query, List<Row> matches) {

@@ -15,7 +15,6 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.node.FakeCluster;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.access.RateClass;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.service.CallContext;
@@ -108,7 +107,6 @@ class QuotaManagerTest {
                             PropertyKeys.databaseQuotas(databaseProperties),
                             /* writeDenial= */ null,
                             /* fence= */ null,
-                            ClusterVersion.LATEST,
                             /* awaitsRestore= */ false)),
             () -> CompletableFuture.completedFuture("done"))
         .join();

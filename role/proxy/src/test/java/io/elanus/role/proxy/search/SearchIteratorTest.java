@@ -7,7 +7,6 @@ import io.elanus.engine.index.IndexParams;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.SearchParams;
 import java.util.Map;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -21,18 +20,7 @@ class SearchIteratorTest {
       float lastBound, MetricType metric, Map<String, String> params) {
     SearchIterator iterator =
         new SearchIterator("token", /* batchSize= */ 1, lastBound, /* tiedScore= */ null);
-    return IndexParams.parseSearch(
-        IndexType.FLAT, metric, iterator.pageParams(params, metric, /* k= */ 2));
-  }
-
-  @Test
-  void raisesEfForTheShardsOfAnEarlierRelease() {
-    SearchIterator iterator =
-        new SearchIterator(
-            "token", /* batchSize= */ 64, /* lastBound= */ null, /* tiedScore= */ null);
-
-    assertThat(iterator.pageParams(Map.of("ef", "64"), MetricType.L2, /* k= */ 65))
-        .containsEntry("ef", "65");
+    return IndexParams.parseSearch(IndexType.FLAT, metric, iterator.pageParams(params, metric));
   }
 
   @ParameterizedTest

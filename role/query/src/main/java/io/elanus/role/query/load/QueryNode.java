@@ -430,7 +430,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       List<Column> columns =
           SegmentReduction.run(
               reduction, work.matches(id -> Objects.requireNonNull(partitions.get(id))));
-      return columns == null ? null : new ReducedRows(columns, /* keyRanges= */ List.of());
+      return columns == null ? null : new ReducedRows(columns);
     }
 
     @Override

@@ -43,7 +43,7 @@ public record RowSlice(int index, int count) {
         .toList();
   }
 
-  /// An index file of an earlier release has no codes, so all of its vectors would be read instead.
+  /// Indexes of few dimensions have no codes, so all of their vectors would be read instead.
   private static boolean lacksCodes(SegmentTarget target, FieldId field) {
     return target.segment() instanceof SealedSegment sealed
         && sealed.isIndexed(field)

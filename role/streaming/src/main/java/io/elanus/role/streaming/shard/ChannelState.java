@@ -22,7 +22,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -73,12 +72,7 @@ public final class ChannelState {
       MessageId id,
       HybridTs tick,
       MessageType.Acks acks,
-      List<SegmentId> sealed) {
-    public Appended {
-      // Absent from snapshots that predate consumer acknowledgments.
-      acks = Objects.requireNonNullElse(acks, MessageType.Acks.FAST);
-    }
-  }
+      List<SegmentId> sealed) {}
 
   /// The persisted form of the state, covering the log up to and including `position`.
   public record Snapshot(
@@ -94,11 +88,6 @@ public final class ChannelState {
     public static final Snapshot EMPTY =
         new Snapshot(
             MessageId.NONE, HybridTs.ZERO, 0, List.of(), List.of(), null, List.of(), 0, null);
-
-    public Snapshot {
-      // Absent from snapshots that predate write deduplication.
-      writers = Objects.requireNonNullElse(writers, List.of());
-    }
 
     /// Returns a copy with other shards and another last tick.
     public Snapshot with(Collection<ShardState.Snapshot> others, HybridTs tick) {

@@ -93,11 +93,6 @@ public final class ShardState {
       List<GrowingSegmentState> growing,
       List<Sealed> sealed,
       @Nullable MessageId lastMessage) {
-    public Snapshot {
-      // Absent from snapshots that predate the counting of unflushed rows.
-      sealed = Objects.requireNonNullElse(sealed, List.of());
-    }
-
     /// See [ShardState#unflushed].
     public List<UnflushedSegment> unflushed() {
       return ShardState.of(this, createdAt).unflushed();

@@ -2,7 +2,6 @@ package io.elanus.role.streaming.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
@@ -12,7 +11,6 @@ import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.HybridTs;
-import io.elanus.engine.storage.meta.Txn;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.role.streaming.StreamingFixtures;
 import io.elanus.role.streaming.memory.ReceiptMemory;
@@ -119,16 +117,6 @@ class IdempotencyWindowTest {
 
     assertThat(quiet.size()).isEqualTo(10);
     assertThat(pool.reservedBytes()).isLessThanOrEqualTo(pool.guaranteedBytes() / 2);
-  }
-
-  @Test
-  void recoversReceiptsThatWereStoredWithoutOwners() {
-    ByteWriter chunk = new ByteWriter(64);
-    new WriteReceipt(key(1), 7, 8, 9, new byte[0], new HybridTs(1)).writeTo(chunk);
-    String key = "streaming/" + PCHANNEL.name() + "/receipts/0000000000000001";
-    threads.await(meta.txn(Txn.put(key, chunk.toArray())));
-
-    assertThat(recover().contains(key(1))).isTrue();
   }
 
   @Test

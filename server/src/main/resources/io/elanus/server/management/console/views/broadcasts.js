@@ -51,9 +51,9 @@ const Unfinished = ({pending, locks}) => html`
       ['Operation', each => each.type],
       ['State', each => each.state],
       ['Age', each => duration(each.ageMs), 'number'],
-      ['Unacknowledged channels', each => each.way.copies.filter(copy => !copy.acked).map(copy => copy.channel).join(', ')],
-      ['Retries', each => each.way.appendRetries + each.way.callbackRetries, 'number'],
-      ['Last error', each => each.way.lastError],
+      ['Unacknowledged channels', each => each.progress.copies.filter(copy => !copy.acked).map(copy => copy.channel).join(', ')],
+      ['Retries', each => each.progress.appendRetries + each.progress.callbackRetries, 'number'],
+      ['Last error', each => each.progress.lastError],
     ]} />
   <//>
   <div class="grid">

@@ -24,10 +24,10 @@ import java.util.List;
 /// reader can distinguish a newer file from a corrupt one.
 ///
 /// A *paged* section can be verified in parts. It is followed by a table with the CRC32C of each of
-/// its blocks, which is itself a section, so a reader that does not know it ignores it.
+/// its blocks, which is itself a section.
 ///
 /// A second index file over the same vectors can be *appended*. It starts at the offset of the
-/// empty last section [#APPENDED], and has its own header and checksums. Earlier builds ignore it.
+/// empty last section [#APPENDED], and has its own header and checksums.
 final class IndexFileLayout {
   static final long MAGIC = 0x58444956_4E414C45L;
   static final int LATEST_VERSION = 9;
