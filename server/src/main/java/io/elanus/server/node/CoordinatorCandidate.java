@@ -2,6 +2,7 @@ package io.elanus.server.node;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.InvariantViolation;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.Futures;
@@ -119,6 +120,14 @@ final class CoordinatorCandidate implements AutoCloseable {
                 settings.coord(),
                 host.peers()),
             settings.coordinatorOptions().withMemoryBudget(host.memory()));
+    coordinator.lost().whenComplete((_, cause) -> reportIfBug(Futures.unwrap(cause)));
+  }
+
+  /// The successor takes over as after any other loss, which would hide the bug.
+  private void reportIfBug(Throwable cause) {
+    if (cause instanceof InvariantViolation) {
+      host.faults().onFault("coord", cause);
+    }
   }
 
   private <S> ServiceRegistry<S> nodes(Role role, Class<S> service) {

@@ -93,8 +93,7 @@ public final class StandaloneRoles implements AutoCloseable {
                 settings.coord(),
                 host.peers()),
             settings.coordinatorOptions().withMemoryBudget(host.memory()));
-    // A standalone server owns its metadata exclusively, so being fenced indicates a bug.
-    coordinator.lost().whenComplete((_, cause) -> host.faults().onFault("coord", cause));
+    coordinator.lost().whenComplete((_, cause) -> stopCoordinator(host, cause));
     GrowingRowStore growingRows = new GrowingRowStore(host.memory());
     streaming = host.newStreamingNode(storage, streamingServices(), growingRows, settings);
     streamingRegistry.add(NODE, wal);
@@ -129,6 +128,13 @@ public final class StandaloneRoles implements AutoCloseable {
 
     proxy = proxyNode(host, delegatorRegistry, settings);
     proxyRegistry.add(NODE, proxy);
+  }
+
+  /// A standalone server owns its metadata exclusively, so only a bug deposes its coordinator. No
+  /// standby takes over, and the fault makes the liveness check ask for a restart.
+  private void stopCoordinator(Host host, Throwable cause) {
+    host.faults().onFault("coord", Futures.unwrap(cause));
+    threads.blocking("coord/stop").execute(coordinator::close);
   }
 
   private CompletableFuture<?> callStreamingNode(

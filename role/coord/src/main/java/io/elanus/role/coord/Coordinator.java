@@ -222,6 +222,8 @@ public final class Coordinator implements AutoCloseable {
     return deps.stores()
         .guard()
         .start()
+        // The term precedes all reads of the state. From then on no predecessor can write, so what
+        // is read stays current, and memory needs no further comparison with the store.
         .thenCompose(_ -> store.acquireTerm())
         .thenCompose(_ -> repairer == null ? Futures.done() : walDamage.runRequests(repairer))
         // A stale membership would make live nodes look as if they had lost their work.
@@ -235,6 +237,8 @@ public final class Coordinator implements AutoCloseable {
         .thenCompose(_ -> importCoord.open())
         .thenCompose(_ -> dataCoord.start())
         .thenCompose(_ -> channels.start())
+        // Recovered broadcasts run their callbacks at once, which need both catalogs. QueryCoord
+        // follows, because it must know which collections they are still altering.
         .thenCompose(_ -> broadcaster.recover())
         .thenCompose(_ -> queryCoord.start())
         .thenCompose(_ -> importCoord.start())
@@ -264,6 +268,8 @@ public final class Coordinator implements AutoCloseable {
 
   private void startServing(long startNanos) {
     rootCoord.setServing(true);
+    // A recovered broadcast may create a snapshot. The predecessor protected its files only in
+    // memory, so they look like garbage until the callback has added it to the catalog.
     broadcaster
         .whenRecoveredTasksApplied()
         .thenRun(() -> dataCoord.startGarbageCollection(broadcaster::isChanging));
@@ -426,9 +432,9 @@ public final class Coordinator implements AutoCloseable {
     return store.term();
   }
 
-  /// Returns a future that fails when a write reveals that a successor is active, or when a
-  /// successor must repair the WAL. The owner must then close this coordinator. The future never
-  /// completes normally.
+  /// Returns a future that fails when a write reveals that a successor is active, when a successor
+  /// must repair the WAL, or with an [io.elanus.base.error.InvariantViolation]. The owner must then
+  /// close this coordinator. The future never completes normally.
   public CompletableFuture<Void> lost() {
     return store.lost().acceptEither(walDamage.resignation(), _ -> {});
   }

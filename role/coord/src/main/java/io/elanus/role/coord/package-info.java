@@ -21,6 +21,9 @@
 /// rows of clients' writes and reads never pass through it, but those of replication, backups,
 /// snapshot exports and the scrub do (rule R-01).
 ///
+/// State changes are checked with [io.elanus.role.coord.context.Invariants], whose violation stops
+/// the coordinator.
+///
 /// Each PChannel has a term of its own, which fences its StreamingNodes and is unrelated to the
 /// coordinator's. In this module, *transaction* means an atomic write to the metadata store, not a
 /// WAL transaction.

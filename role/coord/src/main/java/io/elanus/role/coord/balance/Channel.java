@@ -1,11 +1,11 @@
 package io.elanus.role.coord.balance;
 
-import io.elanus.base.error.Invariant;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.role.coord.balance.BalancePolicy.ChannelLoad;
+import io.elanus.role.coord.context.Invariants;
 import io.elanus.wire.service.StreamingService.OpenChannel;
 import io.elanus.wire.service.StreamingService.ServedChannel;
 import java.time.Duration;
@@ -52,6 +52,9 @@ final class Channel {
   final PChannel pchannel;
   @Nullable NodeId node;
   long term;
+
+  /// The term that is known to be durable, which is below `term` while that is being persisted.
+  long storedTerm;
 
   /// The destination of a planned move, until it is assigned.
   @Nullable NodeId target;
@@ -102,8 +105,8 @@ final class Channel {
     return new OpenChannel(pchannel, term);
   }
 
-  void transitionTo(State next) {
-    Invariant.check(
+  void transitionTo(State next, Invariants invariants) {
+    invariants.check(
         state.canTransitionTo(next),
         "illegal transition of channel %s from %s to %s",
         pchannel,

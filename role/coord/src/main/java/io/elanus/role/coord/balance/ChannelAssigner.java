@@ -20,6 +20,7 @@ import io.elanus.role.coord.balance.Channel.State;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.context.Invariants;
 import io.elanus.role.coord.tso.ChannelTerms;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.service.Done;
@@ -108,6 +109,7 @@ public final class ChannelAssigner implements AutoCloseable {
   private final CoordConfig.Channels config;
   private final ServiceRegistry<StreamingService> registry;
   private final FencedStore store;
+  private final Invariants invariants;
   private final ChannelTerms terms;
   private final Loop loop;
   private final Executor onLoop;
@@ -137,6 +139,7 @@ public final class ChannelAssigner implements AutoCloseable {
     this.config = deps.config().channels();
     this.registry = deps.nodes().streaming();
     this.store = store;
+    this.invariants = store.invariants();
     this.terms = terms;
     this.loop = runtime.threads().loop("coord/balance", MAILBOX_CAPACITY);
     this.onLoop = loop.unlessClosed();
@@ -160,7 +163,8 @@ public final class ChannelAssigner implements AutoCloseable {
   /// Loads the stored assignments. Must complete before the TSO starts, so that it rejects stale
   /// terms.
   public CompletableFuture<Void> load() {
-    // The refresh ensures that a stored owner is missing from the members only if it has left.
+    // A stored owner had joined before it was stored, so members that are read afterwards lack it
+    // only if it has left. With older ones, a live owner would lose its channel without closing it.
     return store
         .prefix(ChannelAssignment.PREFIX)
         .thenAcceptAsync(this::load, loop)
@@ -173,6 +177,7 @@ public final class ChannelAssigner implements AutoCloseable {
       ChannelAssignment assignment = WireJson.read(entry.value(), ChannelAssignment.class);
       Channel channel = channels.computeIfAbsent(assignment.pchannel(), Channel::new);
       channel.term = assignment.term();
+      channel.storedTerm = assignment.term();
       channel.node = assignment.node();
       terms.raise(assignment.pchannel(), assignment.term());
     }
@@ -294,6 +299,8 @@ public final class ChannelAssigner implements AutoCloseable {
     List<NodeId> candidates = nodes.candidates();
     for (Channel channel : channels.values()) {
       State state = channel.state();
+      // An assignment that is being persisted is left alone even if its node is gone. Its write is
+      // retried, and could overwrite that of the next assignment with a lower term.
       if (state != State.UNAVAILABLE && state != State.PERSISTING && !nodes.isLive(channel.node)) {
         transition(channel, State.UNAVAILABLE);
         markUnready();
@@ -338,7 +345,15 @@ public final class ChannelAssigner implements AutoCloseable {
 
   /// Changes the state of a channel, and keeps `owners` and `ready` consistent with it.
   private void transition(Channel channel, State next) {
-    channel.transitionTo(next);
+    // An owner that is merely slow or unreachable still serves reads, which would miss the writes
+    // of the next one (rule W-15).
+    invariants.check(
+        next != State.UNAVAILABLE
+            || channel.state() == State.RELEASING
+            || !nodes.isLive(channel.node),
+        "channel %s is taken from its live owner without being closed",
+        channel.pchannel);
+    channel.transitionTo(next, invariants);
     if (next == State.ASSIGNED) {
       channel.source = null;
       owners.put(channel.pchannel, channel.owner());
@@ -457,6 +472,7 @@ public final class ChannelAssigner implements AutoCloseable {
   private void persist(List<Channel> batch) {
     Txn.Builder txn = Txn.builder();
     for (Channel channel : batch) {
+      checkAssignment(channel);
       txn.put(
           ChannelAssignment.PREFIX + channel.pchannel.name(),
           WireJson.write(new ChannelAssignment(channel.pchannel, channel.owner(), channel.term)));
@@ -464,10 +480,28 @@ public final class ChannelAssigner implements AutoCloseable {
     scheduler
         .retryWhile(() -> !closed, () -> store.commit(txn), this::onPersistFailed)
         .thenRun(() -> {
-          batch.forEach(channel -> transition(channel, State.OPENING));
+          for (Channel channel : batch) {
+            channel.storedTerm = channel.term;
+            transition(channel, State.OPENING);
+          }
           batch.forEach(this::open);
           requestReconcile(); // An owner may have left or started to stop meanwhile.
         });
+  }
+
+  private void checkAssignment(Channel channel) {
+    // The log and the checkpoints tell owners apart only by their terms (rule W-01).
+    invariants.check(
+        channel.term > channel.storedTerm,
+        "channel %s is assigned with term %d after term %d",
+        channel.pchannel,
+        channel.term,
+        channel.storedTerm);
+    // Delegators follow the published owner, and would stay on a node that has closed the channel.
+    invariants.check(
+        !owners.containsKey(channel.pchannel),
+        "channel %s is assigned while its previous owner is published",
+        channel.pchannel);
   }
 
   private @Nullable Duration onPersistFailed(Throwable cause, int retries) {
@@ -481,6 +515,21 @@ public final class ChannelAssigner implements AutoCloseable {
   }
 
   private void open(Channel channel) {
+    // If the term were not durable, a successor could give it to another node (rule W-02).
+    invariants.check(
+        channel.term == channel.storedTerm,
+        "channel %s is opened with term %d, but term %d is stored",
+        channel.pchannel,
+        channel.term,
+        channel.storedTerm);
+    // The log does not fence a tick that is published without an append. Only the TSO keeps the
+    // previous owner from announcing that nothing was written while this one writes (rule W-04).
+    invariants.check(
+        channel.term == terms.term(channel.pchannel),
+        "channel %s is opened with term %d, but the TSO accepts term %d",
+        channel.pchannel,
+        channel.term,
+        terms.term(channel.pchannel));
     long version = channel.version();
     OpenChannel request = channel.openRequest();
     nodes
@@ -504,6 +553,7 @@ public final class ChannelAssigner implements AutoCloseable {
 
   /// Repeats the call, unless the term is stale or another node may succeed.
   private void onOpenFailed(Channel channel, DbException error) {
+    // A handover that fails is no longer brief, so new DDL waits instead of holding its locks.
     channel.source = null;
     markUnready();
     int retries = channel.failedOpens++;

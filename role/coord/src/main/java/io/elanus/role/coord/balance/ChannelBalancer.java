@@ -92,6 +92,8 @@ final class ChannelBalancer {
     }
     TreeSet<NodeId> involved = new TreeSet<>(moves.values());
     moving(moves).forEach(channel -> involved.add(channel.owner()));
+    // The probes take time. A channel that changes its state meanwhile invalidates the whole plan,
+    // since each move was chosen for the counts that the others leave.
     long version = version();
     probing = true;
     Futures.allOf(involved, this::probe)

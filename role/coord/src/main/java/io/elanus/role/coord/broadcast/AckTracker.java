@@ -86,6 +86,8 @@ final class AckTracker {
     if (!copy.appended && !position.equals(MessageId.NONE)) {
       copy.markAppended(position, tick);
     }
+    // Each write replaces the whole task. It must include the acknowledgements whose own writes are
+    // still in flight, or it would erase them after their consumers have got a response.
     copy.ackReceived = true;
     return persist(task, copy);
   }

@@ -121,7 +121,9 @@ final class BroadcastRecovery {
           .addKeyValue("tombstones", tombstones.size())
           .log("broadcasts recovered");
     }
-    // A resumed task may start its callback immediately, so earlier ones must be queued first.
+    // A resumed task may start its callback immediately, and is held back only by tasks that are
+    // already queued. The stored order is that of the ids, which for replicated tasks need not be
+    // that of the control channel.
     unfinished.sort(Comparator.comparing(task -> task.controlCopy().tick));
     return new Backlog(unfinished, List.copyOf(recentTombstones));
   }

@@ -1,11 +1,11 @@
 package io.elanus.role.coord.broadcast;
 
-import io.elanus.base.error.Invariant;
 import io.elanus.base.id.BroadcastId;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.trace.Span;
+import io.elanus.role.coord.context.Invariants;
 import io.elanus.wire.message.BroadcastHeader;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageHeader;
@@ -96,6 +96,10 @@ final class BroadcastTask {
   /// The locks of the Lock phase; null for replicated tasks.
   ResourceLockTable.@Nullable Request guard;
 
+  /// The highest control channel tick among the callbacks that had started when this task was
+  /// registered. Zero for a recovered or replicated task, whose copies may be older.
+  HybridTs registeredAfter = HybridTs.ZERO;
+
   /// The keys held in the [CallbackScheduler] while the callback runs.
   ResourceLockTable.@Nullable Request callbackKeys;
 
@@ -167,6 +171,10 @@ final class BroadcastTask {
     return task;
   }
 
+  boolean holdsLocks() {
+    return guard != null && guard.holdsAll();
+  }
+
   void releaseLocks() {
     if (guard != null) {
       guard.release();
@@ -194,8 +202,8 @@ final class BroadcastTask {
   }
 
   /// Changes the state, checking that the transition is legal.
-  void transitionTo(State next) {
-    Invariant.check(
+  void transitionTo(State next, Invariants invariants) {
+    invariants.check(
         state.canTransitionTo(next),
         "illegal transition of broadcast %s from %s to %s",
         id(),

@@ -17,6 +17,7 @@ import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.broadcast.BroadcasterDeps.ClusterRole;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.context.Invariants;
 import io.elanus.wire.message.BroadcastHeader;
 import io.elanus.wire.message.MessageType;
 import io.elanus.wire.message.ResourceKey;
@@ -69,6 +70,7 @@ public final class Broadcaster implements AutoCloseable {
   private static final int MIN_PARALLEL_APPENDS = 256;
 
   private final BroadcasterDeps deps;
+  private final Invariants invariants;
   private final AckCallbacks registry;
   private final Loop loop;
   private final Scheduler scheduler;
@@ -89,6 +91,7 @@ public final class Broadcaster implements AutoCloseable {
   /// Creates a broadcaster. Callbacks may be added to `registry` until [#recover] is called.
   public Broadcaster(BroadcasterDeps deps, CoordConfig.Broadcasts config, AckCallbacks registry) {
     this.deps = deps;
+    this.invariants = deps.store().invariants();
     this.registry = registry;
     this.loop = deps.threads().loop("coord/broadcast", MAILBOX_CAPACITY);
     this.scheduler = Scheduler.onLoop(deps.threads(), loop);
@@ -97,12 +100,12 @@ public final class Broadcaster implements AutoCloseable {
     BroadcasterMetrics metrics = deps.telemetry().metrics();
     this.idempotency = new IdempotencyIndex(deps.store());
     this.tasks = new BroadcastTaskTable(deps.threads().clock(), idempotency, metrics);
-    this.locks = new LockAcquirer(deps.threads(), loop, deps.role(), metrics);
+    this.locks = new LockAcquirer(deps.threads(), loop, deps.role(), metrics, invariants);
     this.tombstones = new TombstoneKeeper(deps, config, loop, idempotency::removeTombstone);
     this.acks = new AckTracker(deps.store(), loop, tasks, tombstones::isFinished, this::onAcked);
     this.appends = new AppendScheduler(deps, loop, parallelAppends, this::onAppended);
     this.callbacks = new CallbackScheduler(deps, loop, registry, this::onFinished, this::onDeposed);
-    this.promotion = new ForcePromotion(appends, callbacks, loop);
+    this.promotion = new ForcePromotion(appends, callbacks, loop, invariants);
   }
 
   /// Sets a check that throws if a new broadcast could not finish. It runs on the event loop.
@@ -246,9 +249,22 @@ public final class Broadcaster implements AutoCloseable {
           "the metadata change has %d bytes, but the limit is %d"
               .formatted(encoded.length, FencedStore.MAX_VALUE_BYTES));
     }
+    checkMayPersist(task);
+    task.registeredAfter = callbacks.lastStartedTick();
     tasks.add(task);
     persist(task, encoded);
     return task.done;
+  }
+
+  /// This is the last point at which a broadcast can be refused. Two stored tasks with conflicting
+  /// keys would abort every later start (rule B-30), and only the locks rule that out. They do so
+  /// only once recovery has reacquired those of the stored tasks.
+  private void checkMayPersist(BroadcastTask task) {
+    invariants.check(
+        recovered, "broadcast %s precedes the recovery of the stored tasks", task.id());
+    invariants.check(task.holdsLocks(), "broadcast %s is stored without its locks", task.id());
+    // The task would overwrite the other one, and the WAL would discard its copies as duplicates.
+    invariants.check(tasks.get(task.id()) == null, "broadcast id %s is in use", task.id());
   }
 
   /// Implements [BroadcastHandle#findOriginal].
@@ -281,7 +297,8 @@ public final class Broadcaster implements AutoCloseable {
     if (retries == 0
         && cause instanceof DbException rejected
         && rejected.code() == ErrorCode.TOO_MANY_REQUESTS) {
-      // The store rejected the only attempt, so the task is certainly not stored.
+      // The store rejected the only attempt, so the task is certainly not stored. The rejection of
+      // a retry proves nothing, because an earlier attempt may have taken effect.
       tasks.remove(task);
       task.done.completeExceptionally(rejected);
       task.releaseLocks();
@@ -357,6 +374,8 @@ public final class Broadcaster implements AutoCloseable {
   private void onFinished(BroadcastTask task) {
     tasks.completePhase(task, BroadcastTimeline.Phase.ACK_CALLBACK);
     tasks.remove(task);
+    // The key moves from the task to its tombstone before the locks are released. A retry that
+    // waits for them looks it up next, and would run again if it found neither.
     String key = task.idempotencyKey();
     if (key != null) {
       idempotency.addTombstone(key, task.id());
@@ -364,6 +383,8 @@ public final class Broadcaster implements AutoCloseable {
     task.done.complete(new BroadcastResult(task.id(), task.positions(), /* duplicated= */ null));
     task.releaseLocks();
     tombstones.add(task.id(), task.tombstoneKind(), key, task.storedMessageBytes, task.positions());
+    // Until the tombstone was stored, a successor could append the copies again, and needed the WAL
+    // to recognize them.
     appends.forget(task.id(), task.header().targets());
     tasks.completePhase(task, BroadcastTimeline.Phase.TOMBSTONE);
   }
@@ -388,7 +409,9 @@ public final class Broadcaster implements AutoCloseable {
       } else if (task.isAppended()) {
         acks.fastAck(task);
       } else {
-        // The predecessor may have stopped between storing the task and its checkpoint.
+        // The predecessor may have stopped between storing the task and its checkpoint. If the
+        // metadata were recovered from that checkpoint, the WAL would have copies of a broadcast
+        // that no coordinator ever completes (rule S-09).
         deps.store().checkpoint().thenRunAsync(() -> appends.submit(task), loop::runOrExecute);
       }
     }

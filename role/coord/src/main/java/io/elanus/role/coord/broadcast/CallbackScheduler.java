@@ -6,6 +6,7 @@ import io.elanus.base.loop.Scheduler;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.context.Invariants;
 import io.elanus.wire.message.ResourceKey;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,6 +42,7 @@ final class CallbackScheduler {
 
   private final BroadcasterDeps deps;
   private final FencedStore store;
+  private final Invariants invariants;
   private final Loop loop;
   private final Scheduler scheduler;
   private final AckCallbacks callbacks;
@@ -50,7 +52,8 @@ final class CallbackScheduler {
   /// The tasks whose callback has not started, by their time tick on the control channel.
   private final TreeMap<HybridTs, BroadcastTask> queue = new TreeMap<>();
 
-  private final ResourceLockTable running = new ResourceLockTable();
+  private final ResourceLockTable running;
+  private HybridTs lastStartedTick = HybridTs.ZERO;
   private boolean stopped;
 
   /// Creates a scheduler that calls `onFinished` once a task's change is durable and visible.
@@ -62,6 +65,8 @@ final class CallbackScheduler {
       Runnable onDeposed) {
     this.deps = deps;
     this.store = deps.store();
+    this.invariants = store.invariants();
+    this.running = new ResourceLockTable(invariants);
     this.loop = loop;
     this.scheduler = Scheduler.onLoop(deps.threads(), loop);
     this.callbacks = callbacks;
@@ -74,9 +79,17 @@ final class CallbackScheduler {
     queue.clear();
   }
 
+  /// Returns the highest control channel tick among the callbacks that this scheduler has started.
+  HybridTs lastStartedTick() {
+    return lastStartedTick;
+  }
+
   /// Must be called whenever a copy of `task` is acknowledged.
   void onAcked(BroadcastTask task) {
     BroadcastTask.Copy control = task.controlCopy();
+    // A task is queued before its other copies are acknowledged, so that it holds back the later
+    // tasks that conflict with it. A legacy acknowledgement lacks the tick, which the append
+    // supplies.
     if (control.acked && control.appended && !task.queuedForCallback) {
       task.queuedForCallback = true;
       queue.put(control.tick, task);
@@ -125,14 +138,35 @@ final class CallbackScheduler {
     started.forEach(this::run);
   }
 
+  /// Checks what the order of callbacks rests on for a local task (rule B-14). The queue cannot
+  /// establish it, because it knows nothing of a task that is still being appended. The locks do: a
+  /// conflicting task is registered only after this one has finished, so it is appended later and
+  /// gets a higher tick. With a lower one, a secondary would apply the two in the opposite order.
+  private void checkOrder(BroadcastTask task) {
+    HybridTs tick = task.controlCopy().tick;
+    if (!task.isReplicated()) {
+      invariants.check(
+          task.holdsLocks(), "broadcast %s released its locks before its callback", task.id());
+      invariants.check(
+          tick.isAfter(task.registeredAfter),
+          "broadcast %s has the control channel tick %s, but follows a callback at %s",
+          task.id(),
+          tick,
+          task.registeredAfter);
+    }
+    lastStartedTick = HybridTs.max(lastStartedTick, tick);
+  }
+
   /// Commits the callback's effect and then publishes it. A failure repeats only its own step.
   private void run(BroadcastTask task) {
+    checkOrder(task);
     retry(task, () -> commit(task))
         .thenCompose(effect -> publish(task, effect))
         .thenRun(() -> finish(task));
   }
 
-  /// Computes the callback's effect and commits it with the tombstone.
+  /// Computes the callback's effect and commits it with the tombstone. An attempt with an unknown
+  /// outcome can be repeated, because the catalog in memory changes only after a confirmed commit.
   private CompletableFuture<AckCallback.Effect> commit(BroadcastTask task) {
     AckCallback.Effect effect =
         task.ignored ? AckCallback.Effect.none() : callbacks.apply(task.toAcked());
@@ -142,7 +176,7 @@ final class CallbackScheduler {
 
   /// Runs the in-memory part of a committed effect.
   private CompletableFuture<Void> publish(BroadcastTask task, AckCallback.Effect effect) {
-    task.transitionTo(BroadcastTask.State.TOMBSTONE);
+    task.transitionTo(BroadcastTask.State.TOMBSTONE, invariants);
     return retry(task, effect.afterDurable());
   }
 

@@ -2,6 +2,7 @@ package io.elanus.role.coord.broadcast;
 
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.role.coord.context.Invariants;
 import io.elanus.wire.message.Message;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -27,17 +28,20 @@ final class ForcePromotion {
   private final AppendScheduler appends;
   private final CallbackScheduler callbacks;
   private final Loop loop;
+  private final Invariants invariants;
   private @Nullable BroadcastTask current;
 
-  ForcePromotion(AppendScheduler appends, CallbackScheduler callbacks, Loop loop) {
+  ForcePromotion(
+      AppendScheduler appends, CallbackScheduler callbacks, Loop loop, Invariants invariants) {
     this.appends = appends;
     this.callbacks = callbacks;
     this.loop = loop;
+    this.invariants = invariants;
   }
 
   /// Starts the repair. Idempotent.
   ///
-  /// @param tasks all unfinished tasks in id order
+  /// @param tasks a live view of all unfinished tasks in id order
   void begin(BroadcastTask promotion, Collection<BroadcastTask> tasks) {
     if (promotion.equals(current)) {
       return;
@@ -50,7 +54,20 @@ final class ForcePromotion {
         complete(task);
       }
     }
-    Futures.allOf(unfinished).thenRunAsync(() -> callbacks.onAcked(promotion), loop);
+    Futures.allOf(unfinished).thenRunAsync(() -> promote(promotion, tasks), loop);
+  }
+
+  /// A replicated task that has appeared since [#begin] would stay partial, because the former
+  /// primary can append no more copies. The next coordinator repeats the procedure and includes it.
+  private void promote(BroadcastTask promotion, Collection<BroadcastTask> tasks) {
+    for (BroadcastTask task : tasks) {
+      invariants.check(
+          !task.isReplicated(),
+          "replicated broadcast %s is unfinished at promotion %s",
+          task.id(),
+          promotion.id());
+    }
+    callbacks.onAcked(promotion);
   }
 
   private void complete(BroadcastTask task) {

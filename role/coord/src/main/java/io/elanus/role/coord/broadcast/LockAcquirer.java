@@ -10,6 +10,7 @@ import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Timers;
 import io.elanus.role.coord.broadcast.BroadcasterDeps.ClusterRole;
+import io.elanus.role.coord.context.Invariants;
 import io.elanus.wire.message.ResourceKey;
 import io.elanus.wire.service.CallContext;
 import java.time.Duration;
@@ -46,11 +47,17 @@ final class LockAcquirer {
   private final Scheduler scheduler;
   private final Supplier<ClusterRole> role;
   private final BroadcasterMetrics metrics;
-  private final ResourceLockTable table = new ResourceLockTable();
+  private final ResourceLockTable table;
   private final Set<Waiter> waiters = new LinkedHashSet<>();
   private boolean stopped;
 
-  LockAcquirer(Threads threads, Loop loop, Supplier<ClusterRole> role, BroadcasterMetrics metrics) {
+  LockAcquirer(
+      Threads threads,
+      Loop loop,
+      Supplier<ClusterRole> role,
+      BroadcasterMetrics metrics,
+      Invariants invariants) {
+    this.table = new ResourceLockTable(invariants);
     this.threads = threads;
     this.scheduler = Scheduler.onLoop(threads, loop);
     this.role = role;
@@ -116,7 +123,9 @@ final class LockAcquirer {
     if (waiter.timeout != null) {
       waiter.timeout.cancel();
     }
-    // A role change needs the exclusive cluster key, so the role is stable from here on (B-02).
+    // The role is checked only now, because the broadcast that this request waited for may have
+    // changed it. A further change needs the exclusive cluster key, and every request holds that
+    // key at least shared, so the role is stable until the locks are released (rule B-02).
     if (stopped || role.get() != waiter.requiredRole) {
       request.release();
       waiter.result.completeExceptionally(

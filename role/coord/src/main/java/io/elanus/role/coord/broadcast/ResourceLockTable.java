@@ -1,6 +1,6 @@
 package io.elanus.role.coord.broadcast;
 
-import io.elanus.base.error.Invariant;
+import io.elanus.role.coord.context.Invariants;
 import io.elanus.wire.message.ResourceKey;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Asynchronous shared and exclusive locks on resource keys (rule B-10). Requests acquire their
@@ -92,7 +93,12 @@ final class ResourceLockTable {
   /// Keys that lost a holder or waiter and whose queues [#grantWaiters] has yet to examine.
   private final ArrayDeque<Name> freed = new ArrayDeque<>();
 
+  private final Invariants invariants;
   private boolean granting;
+
+  ResourceLockTable(Invariants invariants) {
+    this.invariants = invariants;
+  }
 
   private static Name name(ResourceKey key) {
     return new Name(key.domain(), key.key());
@@ -117,7 +123,7 @@ final class ResourceLockTable {
     }
     Request request = new Request(keys, owner, () -> {});
     advance(request);
-    Invariant.check(request.holdsAll(), "failed to acquire the free keys %s", keys);
+    invariants.check(request.holdsAll(), "failed to acquire the free keys %s", keys);
     return request;
   }
 
@@ -146,19 +152,17 @@ final class ResourceLockTable {
     Name name = name(request.keys.get(request.held));
     Entry entry = entries.get(name);
     boolean removed = entry != null && entry.waiting.remove(request);
-    Invariant.check(removed, "%s is not waiting for %s", request.owner, name);
+    invariants.check(removed, "%s is not waiting for %s", request.owner, name);
     freed.add(name);
   }
 
   private void unlock(ResourceKey key, Request request) {
     Name name = name(key);
     Entry entry = entries.get(name);
-    Invariant.check(entry != null, "%s is not held", name);
-    if (entry == null) {
-      return;
-    }
-    entry.holders.remove(request);
-    entry.exclusive = false;
+    boolean wasHeld = entry != null && entry.holders.remove(request);
+    invariants.check(wasHeld, "%s does not hold %s", request.owner, name);
+    // An exclusive holder was the only one, and shared holders never set the flag.
+    Objects.requireNonNull(entry).exclusive = false;
     freed.add(name);
   }
 

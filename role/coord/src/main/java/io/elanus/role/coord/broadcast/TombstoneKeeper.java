@@ -257,6 +257,8 @@ final class TombstoneKeeper {
     deleteInFlight = true;
     List<Tombstone> batch = new ArrayList<>(BATCH_SIZE);
     Txn.Builder txn = Txn.builder();
+    // In the same transaction, because after a crash in between, neither a tombstone nor a
+    // watermark would keep a repeated acknowledgement from running its callback again.
     if (!watermarks.ticks().isEmpty()) {
       txn.put(BroadcastTaskCodec.WATERMARKS_KEY, WireJson.write(watermarks));
     }
@@ -277,7 +279,8 @@ final class TombstoneKeeper {
               if (failure == null) {
                 deleteEvicted();
               } else {
-                // A late delete is harmless, so leave it to the next check.
+                // A tombstone that stays only lets a successor recognize retries for longer, so
+                // the delete can wait for the next check.
                 pendingDeletes.addAll(batch);
                 log.atWarn().setCause(failure).log("failed to delete tombstones");
               }

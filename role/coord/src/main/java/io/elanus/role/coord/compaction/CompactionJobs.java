@@ -157,7 +157,8 @@ public final class CompactionJobs {
   }
 
   private CompletableFuture<CompactionStarted> persistNew(CompactionJob job, Runnable start) {
-    // Register the job first, so that a concurrent request finds it.
+    // The job is registered before it is durable, so that an equivalent request that arrives during
+    // the write joins it instead of starting another.
     jobs.put(job.id(), job);
     return segments
         .change(job.collectionId(), (_, change) -> change.put(keyOf(job), WireJson.write(job)))

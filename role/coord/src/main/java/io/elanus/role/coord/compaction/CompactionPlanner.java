@@ -250,6 +250,8 @@ final class CompactionPlanner {
 
   CompactionPlan planOf(List<SegmentMeta> inputs, @Nullable FieldId sortedBy) {
     HybridTs readTs = deleteHorizon(inputs.getFirst().location().vchannel());
+    // The horizon can move back, as when an iterator pins an old timestamp. The rows that an input
+    // has already lost do not return, so the output must not claim to be readable earlier.
     for (SegmentMeta input : inputs) {
       readTs = HybridTs.max(readTs, input.deletesAppliedTs());
     }

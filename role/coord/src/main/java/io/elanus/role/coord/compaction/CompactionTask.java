@@ -4,11 +4,11 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.SegmentStats;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.base.error.Invariant;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.context.Invariants;
 import io.elanus.role.coord.runner.AttemptTracker;
 import io.elanus.role.coord.runner.Task;
 import io.elanus.role.coord.runner.TaskKind;
@@ -50,8 +50,12 @@ final class CompactionTask extends Task<Compacted> {
   private static final int MAX_FLUSH_RETRIES = 10;
 
   private final CompactionDeps deps;
+  private final Invariants invariants;
   private final CompactionPlan plan;
   private final Compactions.SwapHook hook;
+
+  /// Whether the latest request had no deletes and no expiry to apply.
+  private boolean keepsAllRows;
 
   /// The outputs and the functions of the latest request.
   private List<Compact.Output> outputs = List.of();
@@ -61,6 +65,7 @@ final class CompactionTask extends Task<Compacted> {
   CompactionTask(CompactionDeps deps, CompactionPlan plan, Compactions.SwapHook hook) {
     super(KIND, deps.attemptsOf(plan), "compact segments " + plan.inputs());
     this.deps = deps;
+    this.invariants = deps.shared().loop().invariants();
     this.plan = plan;
     this.hook = hook;
   }
@@ -151,6 +156,7 @@ final class CompactionTask extends Task<Compacted> {
             plan.sortedBy(),
             HybridTs.max(plan.readTs(), checkpointTick()));
     outputs = request.outputs();
+    keepsAllRows = request.deltas().isEmpty() && !ReadHorizon.hasExpiry(collection);
     functions = collection.schema().functions();
     context
         .cancellation()
@@ -160,16 +166,24 @@ final class CompactionTask extends Task<Compacted> {
   }
 
   private void discard(List<Compact.Output> all, List<SegmentId> kept) {
-    all.stream()
-        .filter(output -> !kept.contains(output.id()))
-        .forEach(output -> deps.gc().discard(output.path()));
+    CollectionSegments state = deps.shared().segments().of(plan.collection());
+    for (Compact.Output output : all) {
+      if (!kept.contains(output.id())) {
+        // The collector deletes a discarded path without consulting the catalog.
+        invariants.check(
+            state.record(output.id()) == null,
+            "the files of segment %s are discarded",
+            output.id());
+        deps.gc().discard(output.path());
+      }
+    }
   }
 
   @Override
   protected CompletableFuture<?> commit(Compacted result) {
     List<SegmentMeta> written = result.segments();
     List<SegmentId> ids = written.stream().map(SegmentMeta::id).toList();
-    Invariant.check(
+    invariants.check(
         outputs.stream().map(Compact.Output::id).toList().containsAll(ids)
             && written.stream().allMatch(segment -> segment.location().equals(plan.location())),
         "compaction wrote %s instead of %s at %s",
@@ -200,6 +214,8 @@ final class CompactionTask extends Task<Compacted> {
       return false;
     }
     List<SegmentRecord> inputs = inputs();
+    checkDeleteHorizon(inputs, written);
+    checkRows(inputs, written);
     List<SegmentId> targets =
         written.isEmpty()
             ? List.of(SegmentRecord.NO_ROWS)
@@ -208,12 +224,56 @@ final class CompactionTask extends Task<Compacted> {
     SegmentDeletes later = deletesAfter(state, inputs, plan.readTs());
     written.forEach(output -> change.put(SegmentRecord.live(output).withDeletes(later)));
     ChannelCheckpoint checkpoint = state.checkpoint(plan.location().vchannel());
-    // Without an output segment, the checkpoint must record how far deletes were applied.
+    // Reads before readTs would miss the removed rows. An output rejects them by its
+    // deletesAppliedTs; without one, the checkpoint has to.
     if (written.isEmpty() && checkpoint != null) {
       change.put(checkpoint.withTicksAtLeast(HybridTs.ZERO, plan.readTs()));
     }
     hook.prepare(change, targets);
     return true;
+  }
+
+  /// An output's `deletesAppliedTs` is a promise in both directions: it needs no delta log up to
+  /// that tick, and it has every row that a read from that tick on sees.
+  private void checkDeleteHorizon(List<SegmentRecord> inputs, List<SegmentMeta> written) {
+    HybridTs applied =
+        inputs.stream()
+            .map(input -> input.meta().deletesAppliedTs())
+            .reduce(HybridTs.ZERO, HybridTs::max);
+    // Deletes after the checkpoint may not have been reported yet. Only the inputs can justify a
+    // later tick, if they are copies whose deletes were applied on another cluster.
+    invariants.check(
+        plan.readTs().isAtLeast(applied)
+            && HybridTs.max(applied, checkpointTick()).isAtLeast(plan.readTs()),
+        "compaction of %s applies deletes up to %s, but they have those up to %s and the checkpoint is at %s",
+        plan.inputs(),
+        plan.readTs(),
+        applied,
+        checkpointTick());
+    for (SegmentMeta output : written) {
+      invariants.check(
+          output.deletesAppliedTs().equals(plan.readTs()),
+          "compaction output %s claims the deletes up to %s instead of %s",
+          output.id(),
+          output.deletesAppliedTs(),
+          plan.readTs());
+    }
+  }
+
+  /// The inputs are deleted after the swap, so this is the last chance to notice a loss of rows. A
+  /// DataNode that keeps getting it wrong does not stop every coordinator: the attempt stays stored
+  /// as running, so it counts as a crash, and the task is quarantined.
+  private void checkRows(List<SegmentRecord> inputs, List<SegmentMeta> written) {
+    long before = inputs.stream().mapToLong(input -> input.meta().stats().rows()).sum();
+    long after = written.stream().mapToLong(output -> output.stats().rows()).sum();
+    invariants.check(
+        after <= before, "compaction of %s adds rows: %d become %d", plan.inputs(), before, after);
+    invariants.check(
+        after == before || !keepsAllRows,
+        "compaction of %s loses rows without deletes or expiry: %d become %d",
+        plan.inputs(),
+        before,
+        after);
   }
 
   /// Returns the inputs' deletes that a compaction did not apply. The shard's delta logs from which

@@ -6,6 +6,7 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.context.Invariants;
 import io.elanus.role.coord.runner.AttemptTracker;
 import io.elanus.role.coord.runner.SegmentAttemptLog;
 import io.elanus.role.coord.runner.Task;
@@ -128,7 +129,8 @@ final class DeleteMatchTask extends Task<DeletesMatched> {
     CollectionId id = batch.collection();
     List<SegmentRecord> inputs = batch.liveInputs();
     VChannel shard = shardOf(inputs.getFirst());
-    // Only the checkpoint guarantees that no earlier delete is still to be reported.
+    // A matched segment ignores the shard's delta logs up to this tick for good, and only the
+    // checkpoint guarantees that no earlier delete is still to be reported.
     upTo = deps.shared().segments().of(id).checkpointTick(shard);
     return node.matchDeletes(
         context,
@@ -182,19 +184,22 @@ final class DeleteMatchTask extends Task<DeletesMatched> {
     for (DeletesMatched.Result result : results) {
       SegmentRecord record = state.record(result.segment());
       List<String> paths = result.logs().stream().map(DeltaLogMeta::path).toList();
+      boolean isUnchanged = result.rows() > 0 && result.logs().isEmpty();
       if (record == null
           || !record.isLive()
+          // A repair has given up one of the logs that the result refers to.
+          || (isUnchanged && record.knownDeletes().matchedTs().equals(HybridTs.ZERO))
           || busy.contains(record.id())
           || paths.stream().anyMatch(deps.gc()::wasRemovedAsOrphan)) {
         paths.forEach(deps.gc()::discard);
         continue;
       }
+      checkResult(record, result);
       List<Long> logs = new ArrayList<>();
       for (DeltaLogMeta delta : result.logs()) {
         logs.add(nextId++);
         change.put(delta.withId(logs.getLast()));
       }
-      boolean isUnchanged = result.rows() > 0 && logs.isEmpty();
       List<Long> current = isUnchanged ? record.knownDeletes().logs() : logs;
       change.put(
           record
@@ -202,6 +207,27 @@ final class DeleteMatchTask extends Task<DeletesMatched> {
               .withDeletes(new SegmentDeletes(upTo, current, result.rows(), result.quantiles())));
     }
     return change;
+  }
+
+  /// The result replaces the segment's delta logs, which are then deleted with those of the shard.
+  /// A delete that it lacks is lost, and a count of all rows drops the segment without reading it.
+  private void checkResult(SegmentRecord record, DeletesMatched.Result result) {
+    Invariants invariants = deps.shared().loop().invariants();
+    SegmentDeletes known = record.knownDeletes();
+    invariants.check(
+        known.rows() <= result.rows() && result.rows() <= record.meta().stats().rows(),
+        "a match finds %d deleted rows in segment %s, which has %d rows and %d known deletes",
+        result.rows(),
+        record.id(),
+        record.meta().stats().rows(),
+        known.rows());
+    long entries = result.logs().stream().mapToLong(DeltaLogMeta::entries).sum();
+    invariants.check(
+        result.rows() == (result.logs().isEmpty() ? known.rows() : entries),
+        "a match logs %d deletes for the %d deleted rows of segment %s",
+        entries,
+        result.rows(),
+        record.id());
   }
 
   @Override

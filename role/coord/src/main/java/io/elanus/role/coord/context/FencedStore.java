@@ -22,7 +22,8 @@ import java.util.concurrent.Executor;
 /// deposed coordinator cannot write (rules R-20, B-33). Reads are not fenced.
 ///
 /// The *term* is an epoch that each new coordinator increments; it is 0 until acquired. A
-/// coordinator is *deposed* once a higher term is stored.
+/// coordinator is *deposed* once a higher term is stored, or once it violates one of its
+/// [#invariants]: its memory can then no longer be trusted, so nothing more of it may be stored.
 ///
 /// Thread-safe. [#acquireTerm] must complete before the first write.
 public final class FencedStore {
@@ -45,6 +46,7 @@ public final class FencedStore {
   private final MetaStore store;
   private final MetadataGuard guard;
   private final MetadataBudget budget;
+  private final Invariants invariants = new Invariants();
   private volatile long term;
   private volatile byte[] termValue = new byte[0];
   private final CompletableFuture<Void> lost = new CompletableFuture<>();
@@ -60,6 +62,12 @@ public final class FencedStore {
     this.guard = guard;
     this.store = store;
     this.budget = new MetadataBudget(maxMetadataBytes);
+    invariants.onViolation(lost::completeExceptionally);
+  }
+
+  /// Returns the checks whose violation deposes this coordinator.
+  public Invariants invariants() {
+    return invariants;
   }
 
   /// Returns the budget, which counts the records that are written or read by [#prefix].
@@ -111,7 +119,8 @@ public final class FencedStore {
     return term;
   }
 
-  /// Returns whether a write has been rejected because a later term exists.
+  /// Returns whether a write has been rejected because a later term exists, or an invariant has
+  /// been violated.
   public boolean isDeposed() {
     return lost.isDone();
   }

@@ -97,7 +97,12 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   /// Creates the service and the data loop. Requests fail with SERVICE_NOT_READY until [#start]
   /// completes.
   public DataCoord(CoordinatorContext context, DataCoordConfig config) {
-    this.loop = DataLoop.of(context.deps().runtime().threads(), "coord/data", MAILBOX_CAPACITY);
+    this.loop =
+        DataLoop.of(
+            context.deps().runtime().threads(),
+            "coord/data",
+            MAILBOX_CAPACITY,
+            context.store().invariants());
     this.config = config;
     this.catalog = context.catalog();
     this.timeline = context.timeline();

@@ -94,8 +94,9 @@ record FlushReportHandler(
     return segments.changeThen(
         id,
         (state, change) -> {
-          // A report may lack earlier truncations and never knows of compactions, so the stored
-          // ticks of both are carried over.
+          // Reports are retried, and a new owner replays from its own flush point, so an older one
+          // is no error. A newer one may lack earlier truncations and never knows of compactions,
+          // so the stored ticks of both are carried over.
           ChannelCheckpoint previous = state.checkpoint(checkpoint.vchannel());
           if (previous != null && !isAhead(checkpoint, previous)) {
             return false;

@@ -9,6 +9,7 @@ import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.context.CoordinatorDeps;
+import io.elanus.role.coord.context.Invariants;
 import io.elanus.role.coord.context.MetadataGuard;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.DataCoordConfig;
@@ -84,6 +85,7 @@ public final class GarbageCollector {
   private static final Pattern OWN_KEY = Pattern.compile("[^/]+/[0-9]+/.+");
 
   private final DataLoop loop;
+  private final Invariants invariants;
   private final CatalogView catalog;
   private final SegmentCatalog segments;
   private final ObjectStore objects;
@@ -129,6 +131,7 @@ public final class GarbageCollector {
       SnapshotCapturer capturer,
       Supplier<ImportHolds> holds) {
     this.loop = deps.loop();
+    this.invariants = loop.invariants();
     this.catalog = deps.catalog();
     this.segments = deps.segments();
     this.objects = stores.objects();
@@ -138,6 +141,8 @@ public final class GarbageCollector {
     this.capturer = capturer;
     this.holds = holds;
     this.passes = new Coalescer<>(loop, segments::recordCount, this::collectNow);
+    // The term does not fence the object store, so deletions must not wait for close to end them.
+    invariants.onViolation(_ -> closed = true);
   }
 
   /// Starts collecting segments, delta logs and orphans. The catalog must contain all snapshots.
@@ -147,7 +152,9 @@ public final class GarbageCollector {
   public void start(Predicate<CollectionId> isChanging) {
     started = true;
     for (CollectionSegments state : List.copyOf(segments.all())) {
-      boolean changing = isChanging.test(state.id()); // Must precede the catalog lookup.
+      // A broadcast adds its collection to the catalog and then stops counting as a change. In the
+      // opposite order, these two reads could miss both, and a new collection would be deleted.
+      boolean changing = isChanging.test(state.id());
       if (catalog.storedCollection(state.id()) != null) {
         collect(state.id());
       } else if (!changing && guard.keepsOrphans()) {
@@ -251,6 +258,9 @@ public final class GarbageCollector {
       pendingDeletion.remove(segment);
       return;
     }
+    // The decision is as old as the drop tolerance, and a deletion cannot be undone.
+    invariants.check(
+        record.isDropped(), "the files of segment %s are deleted before its drop", segment);
     SegmentMeta meta = record.meta();
     if (capturer.isReferenced(collection, segment)) {
       pendingDeletion.remove(segment); // Dropping a snapshot triggers another pass.
@@ -312,6 +322,8 @@ public final class GarbageCollector {
     segments.changeThen(
         collection,
         (state, change) -> {
+          // This runs after the changes that were queued before it, which may have added a segment
+          // that needs the log. A snapshot may have captured it meanwhile too.
           if (state.delta(delta.id()) == null
               || capturer.isReferenced(delta)
               || !isObsolete(state, delta)) {
@@ -345,9 +357,8 @@ public final class GarbageCollector {
     if (isUsed(id)) {
       loop.schedule(ERASE_RETRY_DELAY, () -> eraseFiles(id));
     } else if (deleting.add(id)) {
-      delete(
-          directoriesOf(id),
-          List.of(),
+      deleteFilesOf(
+          id,
           () -> {
             deleting.remove(id);
             loop.schedule(config.dropTolerance(), () -> removeCollection(id));
@@ -355,11 +366,20 @@ public final class GarbageCollector {
     }
   }
 
-  private static List<String> directoriesOf(CollectionId id) {
-    return List.of(
-        ObjectPaths.SEGMENTS + id + "/",
-        ObjectPaths.INDEXES + id + "/",
-        ObjectPaths.DELTAS + id + "/");
+  private void deleteFilesOf(CollectionId id, Runnable onDeleted) {
+    // A retained collection can be undropped (rule S-06), and a resync creates a collection under
+    // the id of a dropped one, so an earlier drop alone does not make these files garbage.
+    invariants.check(
+        catalog.storedCollection(id) == null,
+        "the files of collection %s are deleted while the catalog has it",
+        id);
+    delete(
+        List.of(
+            ObjectPaths.SEGMENTS + id + "/",
+            ObjectPaths.INDEXES + id + "/",
+            ObjectPaths.DELTAS + id + "/"),
+        List.of(),
+        onDeleted);
   }
 
   private void removeCollection(CollectionId id) {
@@ -404,9 +424,9 @@ public final class GarbageCollector {
     if (!deleting.add(id)) {
       return;
     }
-    delete(
-        directoriesOf(id),
-        List.of(),
+    // The records go last, because after a crash they are what tells a successor to continue.
+    deleteFilesOf(
+        id,
         () ->
             loop.finish(
                 segments.change(id, (_, change) -> change.removeAll()),
@@ -444,7 +464,9 @@ public final class GarbageCollector {
           return found;
         }),
         (found, error) -> {
-          // Read the catalog after the listing, so that it covers concurrent writes.
+          // The listing takes time, during which segments come and go. Only one that was live both
+          // before and after it must have been listed, and only the catalog as of now has the
+          // references to all the files that it found.
           if (error == null) {
             expected.retainAll(livePaths());
             removeOrphans(found, /* hasMissing= */ !found.keySet().containsAll(expected));

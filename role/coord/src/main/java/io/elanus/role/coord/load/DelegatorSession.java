@@ -2,7 +2,6 @@ package io.elanus.role.coord.load;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorText;
-import io.elanus.base.error.Invariant;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
@@ -341,7 +340,7 @@ final class DelegatorSession {
       Function<CallContext, CompletableFuture<Done>> send,
       PlannedView view,
       Runnable onAcked) {
-    Invariant.check(!isWatched(), "cannot watch %s in state %s", vchannel, state);
+    loop.invariants().check(!isWatched(), "cannot watch %s in state %s", vchannel, state);
     node = target;
     unconfirmed = unconfirmed == null ? view : view.mergedWith(unconfirmed);
     call(
@@ -394,6 +393,7 @@ final class DelegatorSession {
   /// Replaces the view of a watched shard. Runs `onAcked` if the call succeeds.
   void updateView(UpdateView request, PlannedView view, Runnable onAcked) {
     NodeId leader = requireLeader();
+    // Recorded before the call, because the delegator may install the view and lose the response.
     views = views.afterSending(view);
     call(
         "update view of " + vchannel,
@@ -453,7 +453,8 @@ final class DelegatorSession {
   void unwatch(NodeId target, boolean allReplicas, long version) {
     UnwatchShard request =
         new UnwatchShard(vchannel, allReplicas ? DelegatorService.ALL_REPLICAS : replica, version);
-    // The delegator may be gone even if the call fails.
+    // The delegator may be gone even if the call fails, so it must get no more reads. It may as
+    // well still serve, so the segments of its views stay protected as unconfirmed.
     if (isWatched()) {
       transitionTo(State.UNKNOWN);
       unconfirmed =
@@ -491,23 +492,24 @@ final class DelegatorSession {
   }
 
   private void transitionTo(State next) {
-    Invariant.check(
-        state.canTransitionTo(next),
-        "illegal transition of %s from %s to %s",
-        vchannel,
-        state,
-        next);
+    loop.invariants()
+        .check(
+            state.canTransitionTo(next),
+            "illegal transition of %s from %s to %s",
+            vchannel,
+            state,
+            next);
     state = next;
   }
 
   private NodeId requireLeader() {
-    Invariant.check(isWatched(), "%s has no leader in state %s", vchannel, state);
+    loop.invariants().check(isWatched(), "%s has no leader in state %s", vchannel, state);
     return Objects.requireNonNull(node);
   }
 
   private <T> void call(
       String description, Function<CallContext, CompletableFuture<T>> call, Consumer<T> onSuccess) {
-    Invariant.check(!isCallInFlight(), "a call for %s is already in flight", vchannel);
+    loop.invariants().check(!isCallInFlight(), "a call for %s is already in flight", vchannel);
     Object token = new Object();
     callInFlight = token;
     loop.finish(

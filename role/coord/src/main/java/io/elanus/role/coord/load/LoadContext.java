@@ -113,6 +113,8 @@ final class LoadContext {
   }
 
   long nextVersion() {
+    // Delegators take a lower version than the predecessor's for a delayed call, and ignore it.
+    loop.invariants().check(lastVersion > 0, "a view version precedes the coordinator's timestamp");
     return ++lastVersion;
   }
 }

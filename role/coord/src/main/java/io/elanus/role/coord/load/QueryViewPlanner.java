@@ -238,7 +238,8 @@ final class QueryViewPlanner {
     if (record.isDropped() || !requested.contains(partitionOf(record))) {
       return false;
     }
-    // Once its successors were sent, even without an acknowledgment, a segment never returns.
+    // Once its successors were sent, even without an acknowledgment, a segment never returns. The
+    // delegator may have stopped forwarding deletes to it, and the successors stay in any case.
     return !stored.isCovered(record.id(), current) && !stored.isCovered(record.id(), next);
   }
 

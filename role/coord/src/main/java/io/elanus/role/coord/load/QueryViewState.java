@@ -42,6 +42,10 @@ record QueryViewState(PlannedView acked, @Nullable PlannedView unacked) {
     return nodesOf(segment) != null;
   }
 
+  boolean mayContain(SegmentId segment, NodeId node) {
+    return acked.contains(segment, node) || (unacked != null && unacked.contains(segment, node));
+  }
+
   /// Returns a new set of all segments that the delegator may be reading.
   SortedSet<SegmentId> segments() {
     SortedSet<SegmentId> segments = new TreeSet<>(acked.segments().keySet());

@@ -5,6 +5,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.Timers;
+import io.elanus.role.coord.context.Invariants;
 import io.elanus.role.coord.load.SegmentDistribution.LoadedCopy;
 import io.elanus.role.coord.load.SegmentLoadScheduler.TargetCopy;
 import io.elanus.role.coord.segment.CollectionSegments;
@@ -403,7 +404,7 @@ final class ShardLoad {
             || isInView(segment, node)
             || replicas.stream().anyMatch(replica -> replica.isPlacedOn(segment, node)));
     if (!strays.isEmpty()) {
-      loader.release(Map.of(node, List.copyOf(strays)), this::onReleased);
+      release(Map.of(node, List.copyOf(strays)));
     }
   }
 
@@ -439,8 +440,27 @@ final class ShardLoad {
         }
       }
     }
-    loader.release(unneeded, this::onReleased);
+    release(unneeded);
     return !unneeded.isEmpty();
+  }
+
+  /// A view that is not acknowledged may be installed, and the reads of the one before it may still
+  /// be running, so the copies of both must stay (rule R-23).
+  private void release(Map<NodeId, List<SegmentId>> copies) {
+    Invariants invariants = context.loop.invariants();
+    copies.forEach((node, segments) -> {
+      for (SegmentId segment : segments) {
+        invariants.check(
+            load.isReleasing()
+                || replicas.stream()
+                    .noneMatch(replica -> replica.session.views().mayContain(segment, node)),
+            "segment %s is released on node %s while a view of %s may read it there",
+            segment,
+            node,
+            vchannel);
+      }
+    });
+    loader.release(copies, this::onReleased);
   }
 
   private void onReleased() {

@@ -9,9 +9,11 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.work.FairKey;
+import io.elanus.role.coord.context.Invariants;
 import io.elanus.role.coord.load.DelegatorSession.State;
 import io.elanus.role.coord.load.QueryViewPlanner.Target;
 import io.elanus.role.coord.load.SegmentLoadScheduler.TargetCopy;
+import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.LoadMeta;
@@ -222,7 +224,8 @@ final class ShardReplica implements QueryViewPlanner.Availability {
         isIdle() || load.isClosed()
             ? NO_TARGET
             : planner().target(load.partitions(), session.isUnderMemoryPressure());
-    // A compaction can replace all segments at once.
+    // A compaction can replace all segments at once. A small collection would then have no home
+    // left, and could move to another node with every compaction.
     NodeId formerHome = placement.home(session.followerNode());
     Set<SegmentId> before = targetIds;
     targetIds =
@@ -505,12 +508,87 @@ final class ShardReplica implements QueryViewPlanner.Availability {
       session.pollServiceTime(required);
       return;
     }
+    checkRowsServedOnce(next);
+    checkDeletes(next);
     QueryView queryView =
         next.toQueryView(context.nextVersion(), planner.readableFrom(next), planner::partitionOf);
     session.updateView(
         new UpdateView(vchannel, loadOf(next), next.indexes(), queryView, placement.number()),
         next,
         shard::notifyUsageChanged);
+  }
+
+  /// Checks that `next` neither repeats nor loses rows (rule C-06). The delegator could not tell,
+  /// because it does not know which segments were compacted into which.
+  ///
+  /// A first view needs no such check, since it consists of all live segments. A successor starts
+  /// with one, and so does not run into the same violation.
+  private void checkRowsServedOnce(PlannedView next) {
+    Invariants invariants = context.loop.invariants();
+    CollectionSegments stored = shard.stored();
+    Set<SegmentId> segments = next.segments().keySet();
+    for (SegmentId id : segments) {
+      SegmentRecord record = stored.record(id);
+      invariants.check(
+          record == null
+              || record.isLive()
+              || stored.successors(id).stream().noneMatch(segments::contains),
+          "a view of %s has both segment %s and its compaction output",
+          vchannel,
+          id);
+    }
+    // Outputs that were sent without an acknowledgment may have replaced their inputs already.
+    PlannedView unacked = session.views().unacked();
+    Set<SegmentId> sent = unacked == null ? segments : next.mergedWith(unacked).segments().keySet();
+    for (SegmentId id : view().segments().keySet()) {
+      SegmentRecord record = stored.record(id);
+      invariants.check(
+          segments.contains(id)
+              || record == null
+              || record.isDropped()
+              || !target.partitions().contains(record.meta().location().partitionId())
+              || stored.isCovered(id, sent),
+          "a view of %s loses the rows of segment %s",
+          vchannel,
+          id);
+    }
+    for (SegmentId id : next.replaced()) {
+      SegmentRecord record = stored.record(id);
+      invariants.check(
+          record == null
+              || !next.serves(record.meta().location().partitionId())
+              || stored.isCovered(id, segments),
+          "a view of %s discards the growing copy of segment %s without serving its rows",
+          vchannel,
+          id);
+    }
+  }
+
+  /// Checks that no delete falls between the two ways in which a copy gets them: from delta logs up
+  /// to the delta tick, and after it from the delegator, which evicts the earlier ones.
+  private void checkDeletes(PlannedView next) {
+    Invariants invariants = context.loop.invariants();
+    HybridTs previous = session.views().deltaTick();
+    invariants.check(
+        next.deltaTick().isAtLeast(previous)
+            && HybridTs.max(previous, session.serviceTime()).isAtLeast(next.deltaTick()),
+        "the delta tick of %s goes from %s to %s at ServiceTime %s",
+        vchannel,
+        previous,
+        next.deltaTick(),
+        session.serviceTime());
+    next.segments()
+        .forEach((id, nodes) -> {
+          SegmentRecord record = shard.stored().record(id);
+          if (record != null && !nodes.equals(session.views().nodesOf(id))) {
+            invariants.check(
+                nodes.stream().allMatch(node -> shard.loader().isReady(copyOn(record, node))),
+                "segment %s joins a view of %s before %s have loaded it with all delta logs",
+                id,
+                vchannel,
+                nodes);
+          }
+        });
   }
 
   private LoadMeta loadOf(PlannedView next) {

@@ -131,7 +131,11 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
 
   /// Creates the loop for a [ReplicationDeps].
   public static DataLoop newLoop(CoordinatorContext context) {
-    return DataLoop.of(context.deps().runtime().threads(), "coord/replication", MAILBOX_CAPACITY);
+    return DataLoop.of(
+        context.deps().runtime().threads(),
+        "coord/replication",
+        MAILBOX_CAPACITY,
+        context.store().invariants());
   }
 
   /// Registers the ack callback of the SyncPoint message.

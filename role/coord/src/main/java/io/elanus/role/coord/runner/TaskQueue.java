@@ -2,12 +2,12 @@ package io.elanus.role.coord.runner;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.base.error.Invariant;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.DatabaseId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.Timers;
+import io.elanus.role.coord.context.Invariants;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.role.coord.task.NodePenalties;
 import io.elanus.wire.service.DataNodeService;
@@ -104,8 +104,8 @@ final class TaskQueue {
       this.collection = collection;
     }
 
-    private void transitionTo(State next) {
-      Invariant.check(
+    private void transitionTo(State next, Invariants invariants) {
+      invariants.check(
           state.canTransitionTo(next), "a %s cannot go from %s to %s", kind.name(), state, next);
       state = next;
     }
@@ -123,6 +123,7 @@ final class TaskQueue {
   private record Room(NodeId node, @Nullable Slot victim) {}
 
   private final DataLoop loop;
+  private final Invariants invariants;
   private final ServiceRegistry<DataNodeService> nodes;
   final NodePenalties penalties;
 
@@ -143,13 +144,14 @@ final class TaskQueue {
 
   TaskQueue(DataLoop loop, ServiceRegistry<DataNodeService> nodes) {
     this.loop = loop;
+    this.invariants = loop.invariants();
     this.nodes = nodes;
     this.penalties = new NodePenalties(loop::nanoTime);
     nodes.onChange(() -> loop.post(this::dispatchLater));
   }
 
   void add(Ticket ticket) {
-    ticket.transitionTo(State.QUEUED);
+    ticket.transitionTo(State.QUEUED, invariants);
     SequencedSet<Ticket> tickets =
         waiting
             .computeIfAbsent(ticket.kind, _ -> new LinkedHashMap<>())
@@ -177,8 +179,8 @@ final class TaskQueue {
     var collections = Objects.requireNonNull(databases.get(ticket.database));
     var tickets = Objects.requireNonNull(collections.get(ticket.collection));
     boolean wasQueued = tickets.remove(ticket);
-    Invariant.check(wasQueued, "a queued %s is not in the queue", ticket.kind.name());
-    ticket.transitionTo(next);
+    invariants.check(wasQueued, "a queued %s is not in the queue", ticket.kind.name());
+    ticket.transitionTo(next, invariants);
     if (tickets.isEmpty()) {
       collections.remove(ticket.collection);
     }
@@ -190,12 +192,12 @@ final class TaskQueue {
   /// Frees the task's slot, if it has one.
   void release(Ticket ticket) {
     boolean hadSlot = running.removeIf(slot -> slot.ticket().equals(ticket));
-    Invariant.check(
+    invariants.check(
         ticket.state != State.QUEUED && hadSlot == (ticket.state == State.RUNNING),
         "releasing a %s %s",
         ticket.state,
         ticket.kind.name());
-    ticket.transitionTo(State.IDLE);
+    ticket.transitionTo(State.IDLE, invariants);
     dispatchLater();
   }
 
@@ -236,7 +238,7 @@ final class TaskQueue {
   }
 
   private void preempt(Slot slot) {
-    slot.ticket().transitionTo(State.YIELDING);
+    slot.ticket().transitionTo(State.YIELDING, invariants);
     slot.ticket().yields++;
     running.remove(slot);
     slot.ticket().interrupt(DbException.withMessageSuffix(ErrorCode.CANCELED, "the task yields"));

@@ -148,6 +148,11 @@ public final class CollectionSegments {
             .anyMatch(r -> !r.isDropped() && isUnmatched(delta, r.meta(), r.knownDeletes()));
   }
 
+  /// Returns the number of records that list a delta log as their own.
+  int ownersOf(long deltaId) {
+    return owners.getOrDefault(deltaId, 0);
+  }
+
   private static boolean isUnmatched(
       DeltaLogMeta delta, SegmentMeta segment, SegmentDeletes known) {
     return mayDeleteFrom(delta, segment) && delta.maxTs().isAfter(known.matchedTs());

@@ -9,6 +9,7 @@ import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.work.Shares;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.context.Invariants;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.DeltaLogMeta;
@@ -43,6 +44,7 @@ public final class SegmentCatalog {
       new ExponentialBackoff(Duration.ofMillis(10), Duration.ofSeconds(10));
 
   private final FencedStore store;
+  private final Invariants invariants;
   private final DataLoop loop;
   private final TreeMap<CollectionId, CollectionSegments> collections = new TreeMap<>();
 
@@ -54,9 +56,11 @@ public final class SegmentCatalog {
   private final AtomicLong storedRows = new AtomicLong();
   private final AtomicLong deletedRows = new AtomicLong();
   private volatile Consumer<CollectionId> onFull = _ -> {};
+  private volatile boolean isOpen;
 
   public SegmentCatalog(FencedStore store, DataLoop loop) {
     this.store = store;
+    this.invariants = store.invariants();
     this.loop = loop;
   }
 
@@ -78,7 +82,7 @@ public final class SegmentCatalog {
         read(SegmentChange.DELTAS, DeltaLogMeta.class, CollectionSegments::put);
     CompletableFuture<Void> checkpoints =
         read(SegmentChange.CHECKPOINTS, ChannelCheckpoint.class, CollectionSegments::put);
-    return CompletableFuture.allOf(segments, deltas, checkpoints);
+    return CompletableFuture.allOf(segments, deltas, checkpoints).thenRun(() -> isOpen = true);
   }
 
   private <T> CompletableFuture<Void> read(
@@ -201,6 +205,10 @@ public final class SegmentCatalog {
       response.complete(result);
       return;
     }
+    // A mutation takes a record that it does not find for one that does not exist.
+    invariants.check(
+        isOpen, "the segments of collection %s change before they are loaded", collection);
+    change.check(of(collection), invariants);
     loop.finish(
         loop.scheduler().retry(() -> store.commit(change.txn()), this::onCommitFailed),
         (_, error) -> {

@@ -11,6 +11,7 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.Timers;
+import io.elanus.role.coord.context.Invariants;
 import io.elanus.wire.service.CallContext;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -37,21 +38,29 @@ public final class DataLoop {
   private final Timers timers;
   private final Clock clock;
   private final Executor blocking;
+  private final Invariants invariants;
   private final AtomicInteger pendingEvents = new AtomicInteger();
   private volatile boolean closed;
 
-  private DataLoop(Threads threads, Loop loop, Executor blocking) {
+  private DataLoop(Threads threads, Loop loop, Executor blocking, Invariants invariants) {
     this.loop = loop;
     this.scheduler = Scheduler.onLoop(threads, loop);
     this.timeouts = Scheduler.on(threads, Runnable::run);
     this.timers = threads.timers();
     this.clock = threads.clock();
     this.blocking = blocking;
+    this.invariants = invariants;
   }
 
   /// Creates a loop whose mailbox holds at most `mailboxBound` tasks.
-  public static DataLoop of(Threads threads, String name, int mailboxBound) {
-    return new DataLoop(threads, threads.loop(name, mailboxBound), threads.blocking(name));
+  public static DataLoop of(Threads threads, String name, int mailboxBound, Invariants invariants) {
+    return new DataLoop(
+        threads, threads.loop(name, mailboxBound), threads.blocking(name), invariants);
+  }
+
+  /// Returns the checks for the state that is confined to this loop.
+  public Invariants invariants() {
+    return invariants;
   }
 
   /// Returns the scheduler whose delayed steps run on this loop.

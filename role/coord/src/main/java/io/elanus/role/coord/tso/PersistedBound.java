@@ -6,6 +6,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.context.Invariants;
 import io.elanus.wire.status.WireStatus;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -35,10 +36,14 @@ final class PersistedBound {
 
   private final String key;
   private final FencedStore store;
+  private final Invariants invariants;
   private final Scheduler scheduler;
   private final LongUnaryOperator boundFor;
   private final Object lock = new Object();
   private volatile long bound;
+
+  /// The predecessor's bound, or the maximum until it is known.
+  private volatile long loaded = Long.MAX_VALUE;
 
   /// The waiters, by the bound that they need.
   @GuardedBy("lock")
@@ -55,6 +60,7 @@ final class PersistedBound {
   PersistedBound(String key, FencedStore store, Scheduler scheduler, LongUnaryOperator boundFor) {
     this.key = key;
     this.store = store;
+    this.invariants = store.invariants();
     this.scheduler = scheduler;
     this.boundFor = boundFor;
   }
@@ -66,7 +72,8 @@ final class PersistedBound {
         .thenApply(entry ->
             entry
                 .map(kv -> Long.parseLong(new String(kv.value(), StandardCharsets.UTF_8)))
-                .orElse(0L));
+                .orElse(0L))
+        .thenApply(stored -> loaded = stored);
   }
 
   /// Returns the current durable bound.
@@ -113,6 +120,10 @@ final class PersistedBound {
     synchronized (lock) {
       target = Math.max(waiting.lastKey(), boundFor.applyAsLong(waiting.lastKey()));
     }
+    // The write is unconditional. A lower value would make a successor allocate again what has
+    // been allocated, which nothing could detect later (rule T-02).
+    long stored = Math.max(bound, loaded);
+    invariants.check(target > stored, "the bound %s would go from %d to %d", key, stored, target);
     return store
         .put(key, Long.toString(target).getBytes(StandardCharsets.UTF_8))
         .thenApply(_ -> target);

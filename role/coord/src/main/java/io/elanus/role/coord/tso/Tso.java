@@ -9,6 +9,7 @@ import io.elanus.base.time.Clock;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.context.Invariants;
 import io.elanus.role.coord.context.Leadership;
 import io.elanus.role.coord.context.Timeline;
 import io.elanus.wire.codec.WireJson;
@@ -79,6 +80,7 @@ public final class Tso implements TsoService, AutoCloseable {
 
   private final Clock clock;
   private final FencedStore store;
+  private final Invariants invariants;
   private final ChannelTerms terms;
   private final Leadership leadership;
   private final Loop loop;
@@ -113,6 +115,7 @@ public final class Tso implements TsoService, AutoCloseable {
     this.leadership = leadership;
     this.clock = threads.clock();
     this.store = store;
+    this.invariants = store.invariants();
     this.terms = terms;
     this.loop = threads.loop("coord/tso", MAILBOX_CAPACITY);
     this.scheduler = Scheduler.onLoop(threads, loop);
@@ -154,6 +157,8 @@ public final class Tso implements TsoService, AutoCloseable {
               return timestampBound.load();
             })
             .thenCompose(bound -> {
+              // Allocations are not stored, so the predecessor may have granted any timestamp
+              // below its bound, however far that is ahead of this clock.
               lastTimestamp.set(Math.max(0, bound - 1));
               return save(timelineAtStart(resetOn));
             })
@@ -174,7 +179,8 @@ public final class Tso implements TsoService, AutoCloseable {
 
   private Timeline timelineAtStart(String resetOn) {
     long nowMs = clock.wallMs();
-    // A predecessor may have stopped between storing a timeline and storing its bound.
+    // A predecessor may have stopped between storing the timeline of a reset and storing its
+    // bound. That bound is still of the previous era, which the timeline has left for good.
     lastTimestamp.accumulateAndGet(timeline.reset().value(), Math::max);
     HybridTs last = last();
     String today = LocalDate.ofInstant(Instant.ofEpochMilli(nowMs), ZoneOffset.UTC).toString();
@@ -187,6 +193,12 @@ public final class Tso implements TsoService, AutoCloseable {
         && resetOn.equals(today)) {
       log.atWarn().addKeyValue("leadMs", leadMs()).log("resetting the timestamps to the clock");
       Timeline reset = timeline.resetAfter(last, nowMs);
+      // The physical time goes back, so only the new era keeps the timestamps increasing.
+      invariants.check(
+          reset.reset().isAfter(last),
+          "a reset would take the timestamps from %s back to %s",
+          last,
+          reset.reset());
       lastTimestamp.set(reset.reset().value());
       return reset;
     }
@@ -204,15 +216,29 @@ public final class Tso implements TsoService, AutoCloseable {
 
   /// Returns whether the timeline fails to explain that `last` was allocated before `timeMs`.
   private boolean isAhead(HybridTs last, long timeMs) {
-    Timeline current = timeline;
-    return last.isAtLeast(current.at(timeMs)) && last.isAtLeast(current.exactFrom());
+    return isAhead(timeline, last, timeMs);
+  }
+
+  private static boolean isAhead(Timeline of, HybridTs last, long timeMs) {
+    return last.isAtLeast(of.at(timeMs)) && last.isAtLeast(of.exactFrom());
   }
 
   /// Returns a timeline that explains the last timestamp.
   private Timeline aligned(long toleranceMs) {
     HybridTs last = last();
     long nowMs = clock.wallMs();
-    return isAhead(last, nowMs + toleranceMs) ? timeline.continuedAfter(last, nowMs) : timeline;
+    if (!isAhead(last, nowMs + toleranceMs)) {
+      return timeline;
+    }
+    Timeline next = timeline.continuedAfter(last, nowMs);
+    // Otherwise reads as of now would miss acknowledged writes (rule T-07), and the allocation
+    // that waits for this timeline would store one after another, evicting the valid history.
+    invariants.check(
+        !isAhead(next, last, nowMs),
+        "the timeline from %d ms on does not follow timestamp %s",
+        nowMs,
+        last);
+    return next;
   }
 
   /// Persists the timeline that `next` supplies once the earlier changes have taken effect.
@@ -279,7 +305,8 @@ public final class Tso implements TsoService, AutoCloseable {
     if (!isReported.getAndSet(problem.isPresent())) {
       problem.ifPresent(log::error);
     }
-    // While idle too, so that the next caller does not wait for a write.
+    // The window follows the clock, so it also runs out while nobody allocates, and the next caller
+    // would wait for a write. The margin exceeds the interval of this task.
     extendWindowIfEndsBy(clock.wallMs() + 1500);
   }
 
@@ -314,7 +341,8 @@ public final class Tso implements TsoService, AutoCloseable {
         return retryAfter(change(() -> aligned(TOLERANCE_MS)), context, request);
       }
       if (first < 0) {
-        // Background work has no deadline, and waits until the metadata store recovers.
+        // A client should learn why the metadata store fails, instead of running into its deadline.
+        // Background work has none and could only retry, so it waits until the store recovers.
         return retryAfter(
             context.deadline().isNone()
                 ? timestampBound.extend(-first)
@@ -415,6 +443,7 @@ public final class Tso implements TsoService, AutoCloseable {
         isAhead(ts, nowMs + 1) && waitMs > 0 && waitMs <= MAX_WAIT_MS
             ? scheduler.delay(Duration.ofMillis(waitMs))
             : CompletableFuture.completedFuture(null);
+    // The bound is raised before the last timestamp, so that a successor also starts above `ts`.
     return waited
         .thenCompose(_ -> change(() -> timeline.withoutReset()))
         .thenCompose(_ -> timestampBound.extend(ts.value() + 1))

@@ -6,6 +6,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.BroadcastId;
 import io.elanus.base.time.Deadline;
 import io.elanus.role.coord.broadcast.BroadcasterDeps.ClusterRole;
+import io.elanus.role.coord.context.Invariants;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.message.ResourceKey;
 import io.elanus.wire.service.CallContext;
@@ -26,7 +27,8 @@ class LockAcquirerTest {
           threads,
           threads.loop("test", 16),
           () -> role,
-          new BroadcasterMetrics(new SimpleMeterRegistry()));
+          new BroadcasterMetrics(new SimpleMeterRegistry()),
+          new Invariants());
 
   private CompletableFuture<ResourceLockTable.Request> acquire(String owner, int timeoutSeconds) {
     Deadline deadline = Deadline.after(threads.clock(), Duration.ofSeconds(timeoutSeconds));

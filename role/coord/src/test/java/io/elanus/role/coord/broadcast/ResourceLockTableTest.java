@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.random.Rng;
+import io.elanus.role.coord.context.Invariants;
 import io.elanus.wire.message.ResourceKey;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,7 +17,7 @@ class ResourceLockTableTest {
   private static final ResourceKey SHARED = ResourceKey.sharedDatabase("d");
   private static final ResourceKey EXCLUSIVE = ResourceKey.exclusiveDatabase("d");
 
-  private final ResourceLockTable table = new ResourceLockTable();
+  private final ResourceLockTable table = new ResourceLockTable(new Invariants());
   private final List<String> granted = new ArrayList<>();
 
   private ResourceLockTable.Request acquire(String owner, ResourceKey... keys) {
@@ -131,7 +132,7 @@ class ResourceLockTableTest {
   }
 
   private static void runRandom(Rng rng) {
-    ResourceLockTable table = new ResourceLockTable();
+    ResourceLockTable table = new ResourceLockTable(new Invariants());
     Map<Integer, ResourceLockTable.Request> requests = new TreeMap<>();
     List<Integer> holding = new ArrayList<>();
     int served = 0;

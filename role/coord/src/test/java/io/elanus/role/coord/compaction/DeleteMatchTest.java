@@ -21,6 +21,7 @@ import io.elanus.wire.service.DataCoordService.FindCompaction;
 import io.elanus.wire.service.DataNodeService.DeletesMatched;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -147,6 +148,27 @@ class DeleteMatchTest {
     assertThat(fixture.liveSegments())
         .hasSize(2)
         .allMatch(segment -> fixture.objects.exists(segment.path() + "/manifest"));
+  }
+
+  @Test
+  void resultThatRefersToALogWhichARepairGaveUpIsDiscarded() {
+    fixture.threads.advance(Duration.ofMinutes(1));
+    SegmentRecord matched = records().getFirst();
+    fixture.dataCoord.transfer().pauseCompaction();
+    fixture.flushDeltaLog(2, SHARD_0, /* entries= */ 0, /* minTs= */ 150, /* maxTs= */ 190);
+    fixture.checkpoint(SHARD_0, /* tick= */ 200);
+    fixture.threads.advance(Duration.ofMinutes(1));
+
+    SegmentRecord repaired = matched.repaired(Set.of(), Set.copyOf(matched.knownDeletes().logs()));
+    fixture.await(
+        fixture
+            .dataCoord
+            .segmentCatalog()
+            .change(COLLECTION_ID, (_, change) -> change.put(repaired)));
+    fixture.dataCoord.transfer().resumeCompaction();
+    fixture.threads.advance(Duration.ofMinutes(1));
+
+    assertThat(records()).extracting(r -> r.knownDeletes().rows()).containsExactly(0, 10);
   }
 
   /// Pauses compaction like a long initial copy, for longer than orphans are kept.
