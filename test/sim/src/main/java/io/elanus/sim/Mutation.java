@@ -23,6 +23,7 @@ import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.LoadModes;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import io.elanus.wire.service.DataNodeService.Compact;
+import io.elanus.wire.service.DataNodeService.DeletesMatched;
 import io.elanus.wire.service.DelegatorService.QueryView;
 import io.elanus.wire.service.DelegatorService.UpdateView;
 import io.elanus.wire.service.DelegatorService.WatchShard;
@@ -30,6 +31,8 @@ import io.elanus.wire.service.FailsafeService.Vouch;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.StreamingService.AppendRequest;
+import io.elanus.wire.service.StreamingService.AppendResponse;
+import io.elanus.wire.service.StreamingService.AppendResult;
 import io.elanus.wire.service.TailService.FetchTail;
 import io.elanus.wire.service.TailService.Watermark;
 import io.elanus.wire.service.TailService.Watermarks;
@@ -46,7 +49,8 @@ import org.jspecify.annotations.Nullable;
 /// of a specification rule.
 ///
 /// The arguments of each constant are the rule that it violates, the scenario that exposes it on
-/// almost any seed, and the checker that must detect it.
+/// almost any seed, and the checker that must detect it. If an invariant of the coordinator must
+/// detect it, a part of that invariant's message takes the place of the checker.
 enum Mutation {
   NONE("", Scenario.RANDOM_FAULTS, Checker.COMPONENT_FAULT),
   /// Appends are acknowledged, and the time tick advances past them, before they are written.
@@ -102,6 +106,9 @@ enum Mutation {
       "B-11", Scenario.DEPOSED_COORDINATOR, Checker.BROADCAST_COMPLETION),
   /// A new coordinator does not recover the idempotency keys of completed broadcasts.
   TOMBSTONES_ARE_NOT_INDEXED("B-26", Scenario.COORDINATOR_CRASH, Checker.DDL_HISTORY),
+  /// The control channel reports the same time tick for every broadcast.
+  CONTROL_TICKS_STAND_STILL("B-14", Scenario.STEADY_LOAD, "but follows a callback at"),
+
   /// The metadata store accepts writes from a deposed coordinator.
   TERM_IS_NOT_COMPARED("B-33", Scenario.DEPOSED_COORDINATOR_AMID_DDL, Checker.DDL_HISTORY),
   /// Dead processes remain cluster members, so no failover happens.
@@ -146,6 +153,19 @@ enum Mutation {
   DELTAS_ARE_NOT_REPORTED("C-05", Scenario.CLUSTER_CRASH, Checker.ROW_COUNT),
   /// Segments are loaded without their delta logs.
   SEGMENTS_LACK_DELTAS("C-05", Scenario.CLUSTER_CRASH, Checker.ROW_COUNT),
+  /// A match reports more deleted rows than a segment has.
+  MATCHES_OVERCOUNT("C-05", Scenario.STEADY_LOAD, "a match finds"),
+
+  /// A match counts newly deleted rows, but returns no delta logs for them.
+  MATCHES_OMIT_LOGS("C-05", Scenario.STEADY_LOAD, "a match logs"),
+
+  /// A compaction also applies the deletes after its read timestamp, which older reads must not
+  /// see.
+  COMPACTIONS_PASS_THE_HORIZON("C-10", Scenario.STEADY_LOAD, "claims the deletes up to"),
+
+  /// A compaction writes the rows of each input twice.
+  COMPACTIONS_REPEAT_ROWS("C-06", Scenario.STEADY_LOAD, "adds rows"),
+
   /// Flushed segments are not reported to the coordinator.
   FLUSHES_ARE_NOT_REPORTED("C-06", Scenario.CLUSTER_CRASH, Checker.KEY_HISTORY),
   /// Growing data is released before its sealed copy is served.
@@ -175,8 +195,18 @@ enum Mutation {
   private final String rule;
   private final Scenario scenario;
   private final Checker checker;
+  private final String message;
 
   Mutation(String rule, Scenario scenario, Checker checker) {
+    this(rule, scenario, checker, /* message= */ "");
+  }
+
+  Mutation(String rule, Scenario scenario, String message) {
+    this(rule, scenario, Checker.COMPONENT_FAULT, message);
+  }
+
+  Mutation(String rule, Scenario scenario, Checker checker, String message) {
+    this.message = message;
     this.rule = rule;
     this.scenario = scenario;
     this.checker = checker;
@@ -193,6 +223,11 @@ enum Mutation {
 
   Checker checker() {
     return checker;
+  }
+
+  /// Returns a text that the first violation must contain, which is empty if any will do.
+  String message() {
+    return message;
   }
 
   /// Runs this mutation's scenario with only its checker, so that no other one ends the run first.
@@ -244,6 +279,8 @@ enum Mutation {
               : request;
       case BACKFILLS_SKIP_ROWS ->
           request instanceof Compact task ? withoutFunctions(task) : request;
+      case COMPACTIONS_PASS_THE_HORIZON, COMPACTIONS_REPEAT_ROWS ->
+          request instanceof Compact task ? mutateCompaction(task) : request;
       case CHECKPOINTS_RUN_AHEAD ->
           request instanceof ChannelCheckpoint checkpoint ? advanced(checkpoint) : request;
       case REOPENING_SKIPS_WRITES ->
@@ -282,19 +319,47 @@ enum Mutation {
 
   /// Returns the response to deliver in place of `response`.
   @Nullable Object mutateResponse(@Nullable Object response) {
-    if (this != WATERMARKS_OVERTAKE_MESSAGES) {
-      return response;
-    }
     return switch (response) {
-      case Watermark mark -> overtaking(mark);
-      case Watermarks all ->
+      case Watermark mark when this == WATERMARKS_OVERTAKE_MESSAGES -> overtaking(mark);
+      case Watermarks all when this == WATERMARKS_OVERTAKE_MESSAGES ->
           new Watermarks(all.watermarks().stream().map(Mutation::overtaking).toList());
+      case AppendResponse(var results) when this == CONTROL_TICKS_STAND_STILL ->
+          new AppendResponse(results.stream().map(Mutation::withFixedControlTick).toList());
+      case DeletesMatched(var results)
+          when this == MATCHES_OVERCOUNT || this == MATCHES_OMIT_LOGS ->
+          new DeletesMatched(results.stream().map(this::mutateMatch).toList());
       case null, default -> response;
     };
   }
 
   private static Watermark overtaking(Watermark mark) {
     return new Watermark(mark.tick(), MessageId.NONE);
+  }
+
+  private static AppendResult withFixedControlTick(AppendResult result) {
+    return result.vchannel().isControlChannel()
+        ? (AppendResult) withComponent(result, new HybridTs(1))
+        : result;
+  }
+
+  private DeletesMatched.Result mutateMatch(DeletesMatched.Result result) {
+    return new DeletesMatched.Result(
+        result.segment(),
+        this == MATCHES_OVERCOUNT ? Integer.MAX_VALUE : result.rows(),
+        result.quantiles(),
+        this == MATCHES_OMIT_LOGS ? List.of() : result.logs());
+  }
+
+  private Compact mutateCompaction(Compact task) {
+    var inputs = new ArrayList<>(task.inputs());
+    var outputs = new ArrayList<>(task.outputs());
+    if (this == COMPACTIONS_REPEAT_ROWS) {
+      inputs.addAll(task.inputs());
+    } else {
+      outputs.replaceAll(output -> new Compact.Output(output.id(), output.path(), HybridTs.MAX));
+    }
+    return new Compact(
+        task.collection(), inputs, task.deltas(), outputs, task.sortedBy(), task.flushedTs());
   }
 
   private static Object withoutFunctions(Compact task) {

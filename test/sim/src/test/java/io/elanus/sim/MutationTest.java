@@ -37,7 +37,10 @@ class MutationTest {
     long first = SimRuns.firstSeed();
     OptionalLong detectingSeed =
         LongStream.range(first, first + MAX_SEEDS)
-            .filter(seed -> !mutation.run(seed).violations().isEmpty())
+            .filter(seed ->
+                mutation.run(seed).violations().stream()
+                    .limit(1)
+                    .anyMatch(violation -> violation.contains(mutation.message())))
             .findFirst();
 
     assertThat(detectingSeed)
