@@ -50,8 +50,6 @@ class CatalogImageCoverageTest {
           "START_POSITIONS",
           // A time tick of this cluster, which only its own open iterators are compared with.
           "PARTITION_DROPS",
-          // Never written. A catalog that has it is refused.
-          "REPLICATION",
           // This cluster's own role and epochs. The image has only the topology, which all share.
           "REPLICATION_STATE");
 
