@@ -9,7 +9,7 @@ import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.identity.MetadataRecovery;
 import io.elanus.server.identity.StoreGuard;
-import io.elanus.server.node.StorageBackends;
+import io.elanus.server.storage.StorageBackends;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;

@@ -7,6 +7,7 @@ import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaMethodCall;
+import com.tngtech.archunit.core.domain.JavaPackage;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -185,6 +186,27 @@ class ModuleGraphTest {
           .allowEmptyShould(true)
           .check(classesOf(module.getKey()));
     }
+  }
+
+  /// Counts a package and its subpackages as one. Otherwise `a` could use `b.c` while `b` uses `a`.
+  @Test
+  void subpackagesHideNoCycles() {
+    for (Map.Entry<String, String> module : MODULES.entrySet()) {
+      JavaClasses classes = classesOf(module.getKey());
+      checkChildrenHaveNoCycles(classes.getPackage(module.getValue()), classes);
+    }
+  }
+
+  private static void checkChildrenHaveNoCycles(JavaPackage parent, JavaClasses classes) {
+    if (parent.getSubpackages().size() > 1) {
+      slices()
+          .matching(parent.getName() + ".(*)..")
+          .should()
+          .beFreeOfCycles()
+          .allowEmptyShould(true)
+          .check(classes);
+    }
+    parent.getSubpackages().forEach(child -> checkChildrenHaveNoCycles(child, classes));
   }
 
   /// Complements forbiddenapis, which knows only the methods of the JDK that Maven runs on.

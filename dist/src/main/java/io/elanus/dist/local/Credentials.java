@@ -2,7 +2,7 @@ package io.elanus.dist.local;
 
 import io.elanus.base.config.Settings;
 import io.elanus.base.fs.LocalDirectory;
-import io.elanus.server.node.PrivateDirectory;
+import io.elanus.server.storage.PrivateDirectory;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;

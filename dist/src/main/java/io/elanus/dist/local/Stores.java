@@ -2,7 +2,7 @@ package io.elanus.dist.local;
 
 import io.elanus.adapter.s3.S3Config;
 import io.elanus.server.config.StartupException;
-import io.elanus.server.node.PrivateDirectory;
+import io.elanus.server.storage.PrivateDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,7 +3,8 @@
 /// A process registers a [Session], which a [SessionKeeper] replaces when it is lost, and discovers
 /// its peers through [Membership]. Coordinators compete in a [LeaderElection]. [LeaderRouter]
 /// routes calls to the active coordinator, and [ChannelRouter] to the owner of a PChannel. The
-/// [FailureDetector] withdraws a process that keeps its session but cannot do its work.
+/// [FailureDetector] withdraws a process that keeps its session but cannot do its work. While no
+/// coordinator responds, a proxy's [CatalogMirror] and [ShardLocator] answer its lookups.
 ///
 /// Invariants:
 ///

@@ -2,7 +2,9 @@ package io.elanus.server.node;
 
 import io.elanus.base.id.NodeId;
 import io.elanus.role.coord.Coordinator;
+import io.elanus.server.cluster.ReplicaReadiness;
 import io.elanus.server.cluster.Role;
+import io.elanus.server.status.NodeStatus;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;

@@ -19,6 +19,7 @@ import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.SessionGuard;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.repair.channel.ChannelRepair;
+import io.elanus.server.storage.StorageBackends;
 import io.elanus.wire.service.BroadcastService;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;

@@ -19,6 +19,7 @@ import io.elanus.role.streaming.StreamingDeps;
 import io.elanus.role.streaming.StreamingNode;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.identity.StoreGuard;
+import io.elanus.server.storage.StorageBackends;
 import io.elanus.wire.service.ReplicationConnector;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.function.UnaryOperator;

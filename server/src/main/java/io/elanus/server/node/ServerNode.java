@@ -8,6 +8,8 @@ import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.ServerConfig;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.management.LogLevel;
+import io.elanus.server.status.NodeReporter;
+import io.elanus.server.status.NodeStatus;
 import java.util.List;
 import java.util.function.Supplier;
 

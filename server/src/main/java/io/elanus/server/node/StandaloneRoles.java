@@ -28,6 +28,7 @@ import io.elanus.role.streaming.StreamingDeps;
 import io.elanus.role.streaming.StreamingNode;
 import io.elanus.server.cluster.SessionGuard;
 import io.elanus.server.config.NodeSettings;
+import io.elanus.server.storage.OpenStorageBackends;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.ProxyCacheService;

@@ -10,6 +10,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.server.config.NodeSettings;
+import io.elanus.server.storage.OpenStorageBackends;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;

@@ -1,6 +1,6 @@
 /// Assembles a server process from its roles, storage backends and ports.
 ///
-/// [StandaloneNode] runs all roles on a [DataDirectory], wired by [StandaloneRoles]. [ClusterNode]
+/// [StandaloneNode] runs all roles on a data directory, wired by [StandaloneRoles]. [ClusterNode]
 /// runs some of them as a cluster member, wired by [ClusterProcess]. Both are a [ServerNode], and
 /// inject a [Host] into their roles.
 ///

@@ -24,6 +24,7 @@ import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.identity.MetadataRecovery;
 import io.elanus.server.identity.StoreGuard;
+import io.elanus.server.storage.StorageBackends;
 import io.elanus.testkit.Scale;
 import java.io.IOException;
 import java.net.URI;

@@ -27,6 +27,8 @@ import io.elanus.server.cluster.Session.Member;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.management.NodeState.Channel;
 import io.elanus.server.rpc.LoopbackNetwork;
+import io.elanus.server.status.ClusterView;
+import io.elanus.server.storage.StorageBackends;
 import io.elanus.testkit.BackgroundWork;
 import io.elanus.testkit.RecordedTraces;
 import io.elanus.wire.proto.milvus.CheckHealthRequest;

@@ -23,6 +23,7 @@ import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session;
 import io.elanus.server.cluster.Session.Member;
 import io.elanus.server.config.NodeSettings;
+import io.elanus.server.storage.OpenStorageBackends;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.QueryNodeService;

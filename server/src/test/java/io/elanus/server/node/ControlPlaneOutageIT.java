@@ -17,6 +17,7 @@ import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.SessionGuard;
 import io.elanus.server.config.StartupException;
+import io.elanus.server.storage.StorageBackends;
 import io.elanus.wire.proto.milvus.CheckHealthRequest;
 import io.elanus.wire.proto.milvus.ConnectRequest;
 import io.elanus.wire.proto.milvus.ListDatabasesRequest;

@@ -14,6 +14,7 @@ import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.frontend.accesslog.AccessLog;
 import io.elanus.frontend.rest.RestHandler;
 import io.elanus.server.config.NodeSettings;
+import io.elanus.server.storage.OpenStorageBackends;
 import io.elanus.testkit.Scale;
 import io.elanus.testkit.Seeds;
 import io.elanus.testkit.TestThreads;

@@ -9,6 +9,7 @@ import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.server.config.NodeSettings;
+import io.elanus.server.storage.OpenStorageBackends;
 import io.elanus.testkit.TestThreads;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;

@@ -18,7 +18,7 @@ import io.elanus.server.identity.MetadataRecovery;
 import io.elanus.server.identity.StoreGuard;
 import io.elanus.server.node.ClusterProcess;
 import io.elanus.server.node.Host;
-import io.elanus.server.node.OpenStorageBackends;
+import io.elanus.server.storage.OpenStorageBackends;
 import io.elanus.wire.message.MessageType;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;

@@ -11,7 +11,7 @@ import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.identity.StoreCheck;
 import io.elanus.server.node.ClusterNode;
-import io.elanus.server.node.OpenStorageBackends;
+import io.elanus.server.storage.OpenStorageBackends;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.management.ManagementFactory;

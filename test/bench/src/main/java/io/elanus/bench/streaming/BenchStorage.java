@@ -12,7 +12,7 @@ import io.elanus.engine.log.embedded.EmbeddedWal;
 import io.elanus.engine.log.embedded.EmbeddedWalOptions;
 import io.elanus.engine.storage.meta.embedded.RocksMetaStore;
 import io.elanus.engine.storage.object.LocalObjectStore;
-import io.elanus.server.node.OpenStorageBackends;
+import io.elanus.server.storage.OpenStorageBackends;
 import io.elanus.testkit.EtcdServer;
 import io.elanus.testkit.KafkaBroker;
 import java.io.Closeable;

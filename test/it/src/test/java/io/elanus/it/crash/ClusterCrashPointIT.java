@@ -9,7 +9,7 @@ import io.elanus.base.config.Settings;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.storage.object.LocalObjectStore;
-import io.elanus.server.node.OpenStorageBackends;
+import io.elanus.server.storage.OpenStorageBackends;
 import io.elanus.testkit.EtcdServer;
 import io.elanus.testkit.KafkaBroker;
 import java.io.IOException;

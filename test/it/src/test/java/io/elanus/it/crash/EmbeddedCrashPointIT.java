@@ -5,7 +5,7 @@ import io.elanus.engine.log.embedded.EmbeddedWal;
 import io.elanus.engine.log.embedded.EmbeddedWalOptions;
 import io.elanus.engine.storage.meta.embedded.RocksMetaStore;
 import io.elanus.engine.storage.object.LocalObjectStore;
-import io.elanus.server.node.OpenStorageBackends;
+import io.elanus.server.storage.OpenStorageBackends;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;

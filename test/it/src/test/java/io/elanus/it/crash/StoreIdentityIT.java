@@ -23,7 +23,7 @@ import io.elanus.server.cluster.Role;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.embedded.Elanus;
 import io.elanus.server.node.ClusterNode;
-import io.elanus.server.node.StorageBackends;
+import io.elanus.server.storage.StorageBackends;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -1,13 +1,10 @@
-package io.elanus.server.node;
+package io.elanus.server.cluster;
 
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Deadline;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.server.cluster.Failsafe;
-import io.elanus.server.cluster.SessionGuard;
-import io.elanus.server.cluster.SessionKeeper;
 import io.elanus.wire.service.CallContext;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;

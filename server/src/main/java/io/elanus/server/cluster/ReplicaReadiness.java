@@ -1,4 +1,4 @@
-package io.elanus.server.node;
+package io.elanus.server.cluster;
 
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;

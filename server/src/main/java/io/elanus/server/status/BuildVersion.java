@@ -1,4 +1,4 @@
-package io.elanus.server.node;
+package io.elanus.server.status;
 
 /// Versions that the server reports.
 ///

@@ -1,4 +1,4 @@
-package io.elanus.server.node;
+package io.elanus.server.storage;
 
 import io.elanus.base.fs.LocalDirectory;
 import java.io.IOException;

@@ -1,10 +1,9 @@
-package io.elanus.server.node;
+package io.elanus.server.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.server.cluster.SessionGuard;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.service.QueryCoordService;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-package io.elanus.server.node;
+package io.elanus.server.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,7 +11,7 @@ import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
-import io.elanus.server.cluster.SessionGuard;
+import io.elanus.server.node.LocalServiceRegistry;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.RbacMeta;

@@ -1,4 +1,4 @@
-package io.elanus.server.node;
+package io.elanus.server.storage;
 
 import io.elanus.engine.log.WalBackend;
 import io.elanus.engine.storage.meta.MetaStore;

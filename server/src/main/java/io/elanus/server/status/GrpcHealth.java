@@ -1,4 +1,4 @@
-package io.elanus.server.node;
+package io.elanus.server.status;
 
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Timers;

@@ -1,4 +1,4 @@
-package io.elanus.server.node;
+package io.elanus.server.status;
 
 import io.elanus.base.id.NodeId;
 import io.elanus.role.coord.Coordinator;

@@ -1,4 +1,4 @@
-package io.elanus.server.node;
+package io.elanus.server.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

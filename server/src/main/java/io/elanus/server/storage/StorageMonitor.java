@@ -1,4 +1,4 @@
-package io.elanus.server.node;
+package io.elanus.server.storage;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.fs.StoreHealth;

@@ -1,4 +1,4 @@
-package io.elanus.server.node;
+package io.elanus.server.cluster;
 
 import static io.elanus.role.coord.catalog.CatalogErrors.collectionNotFound;
 import static java.util.Comparator.comparing;

@@ -1,4 +1,4 @@
-package io.elanus.server.node;
+package io.elanus.server.storage;
 
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;

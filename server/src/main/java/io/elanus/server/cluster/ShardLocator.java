@@ -1,4 +1,4 @@
-package io.elanus.server.node;
+package io.elanus.server.cluster;
 
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;

@@ -1,4 +1,4 @@
-package io.elanus.server.node;
+package io.elanus.server.status;
 
 import io.elanus.engine.storage.cache.BlockCache;
 import io.elanus.engine.storage.cache.BlockCache.Stats;

@@ -1,4 +1,4 @@
-package io.elanus.server.node;
+package io.elanus.server.status;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.time.Clock;
