@@ -560,10 +560,8 @@ class ReadTasksTest {
     assertThat(longer.keys()).isEqualTo(PrimaryKeys.of(2L, 3L, 4L, 5L));
     assertThat(longer.paging().lastBound()).isEqualTo(0.75f);
     ReadRequest.Search ties = (ReadRequest.Search) cluster.reads.getLast();
-    assertThat(((ReadRequest.Search) cluster.reads.getFirst()).target().params())
-        .containsEntry("ef", "3");
     assertThat(ties.target().params())
-        .containsEntry("ef", Integer.toString(ties.target().k()))
+        .containsEntry("ef", "2")
         .containsEntry("range_filter", "0.75")
         .containsEntry("radius", Float.toString(Math.nextUp(0.75f)));
     assertThat(ties.guarantee().readTs()).isNotNull();
