@@ -466,5 +466,8 @@ class AuthorizationIT {
     assertThat(restore.apply("copy")).contains("job_id");
     grant(db, "Query prices");
     assertThat(restore.apply("mine")).contains("job_id");
+    assertThat(restore.apply("probe")).contains("PERMISSION_DENIED");
+    grant(db, "Insert probe");
+    assertThat(restore.apply("probe")).contains("job_id");
   }
 }

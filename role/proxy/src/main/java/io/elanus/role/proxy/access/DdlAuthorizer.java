@@ -139,8 +139,8 @@ public record DdlAuthorizer(
             _ -> authorizer.requireAlso(context, Operation.INSERT, targetDatabase, target));
   }
 
-  /// A caller who may not read the source must not restore it under a name with wider grants. Even
-  /// a delete reveals values, through its count.
+  /// A restore under a name with wider grants needs the privileges to copy the rows there. Any
+  /// grant counts, because even a delete reveals values, through its count.
   private CompletableFuture<Void> authorizeRestore(
       CallContext context, DdlRequest.RestoreSnapshot request) {
     String database = request.database();
@@ -151,7 +151,11 @@ public record DdlAuthorizer(
         .thenCompose(_ -> authorizer.exposed(context, database, request.collection(), target))
         .thenCompose(exposed ->
             exposed.isPresent()
-                ? authorizer.requireAlso(context, Operation.QUERY, database, request.collection())
+                ? authorizer
+                    .requireAlso(context, Operation.QUERY, database, request.collection())
+                    .thenCompose(_ ->
+                        authorizer.requireAlso(
+                            context, Operation.INSERT, request.targetDatabase(), request.target()))
                 : Futures.done());
   }
 
