@@ -258,7 +258,8 @@ public final class GarbageCollector {
       pendingDeletion.remove(segment);
       return;
     }
-    // The decision is as old as the drop tolerance, and a deletion cannot be undone.
+    // The decision is as old as the drop tolerance, and a deletion cannot be undone. It still
+    // holds because no segment id is used twice, not even by a resync or a restore.
     invariants.check(
         record.isDropped(), "the files of segment %s are deleted before its drop", segment);
     SegmentMeta meta = record.meta();
