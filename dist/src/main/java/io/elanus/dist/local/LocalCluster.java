@@ -98,7 +98,7 @@ public final class LocalCluster implements AutoCloseable {
   private static void rejectOldFormat(Path data) throws StartupException, IOException {
     String text = Files.readString(data.resolve(LOCK_FILE), StandardCharsets.ISO_8859_1).strip();
     int version = text.matches("[0-9]{1,9}") ? Integer.parseInt(text) : 0;
-    if (version < ClusterVersion.MINIMUM && Files.exists(data.resolve("etcd"))) {
+    if (version < ClusterVersion.MINIMUM && Stores.haveData(data)) {
       DbException error = FormatErrors.tooOld("the cluster in " + data, "start that build on it");
       throw new StartupException(
           error.getMessage() + ". To start empty, choose another directory with --data", error);
@@ -143,7 +143,7 @@ public final class LocalCluster implements AutoCloseable {
           null);
     }
     lock = file;
-    if (!Files.exists(spec.data().resolve("etcd"))) {
+    if (!Stores.haveData(spec.data())) {
       file.write(StandardCharsets.US_ASCII.encode(ClusterVersion.MINIMUM + "\n"));
       file.force(/* metaData= */ true);
     }

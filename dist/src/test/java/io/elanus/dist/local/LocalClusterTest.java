@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elanus.base.config.Settings;
 import io.elanus.base.time.SystemClock;
 import io.elanus.server.config.StartupException;
+import io.elanus.wire.meta.ClusterVersion;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -87,7 +88,7 @@ class LocalClusterTest {
   @Test
   void requiresTheS3ServerThatWroteTheData() throws IOException {
     Files.createDirectories(data().resolve("versitygw"));
-    Files.createFile(data().resolve("cluster.lock"));
+    Files.writeString(data().resolve("cluster.lock"), ClusterVersion.MINIMUM + "\n");
 
     assertRejected("versitygw is not on the PATH");
   }
@@ -111,6 +112,14 @@ class LocalClusterTest {
   @Test
   void rejectsTheClusterOfADevelopmentBuild() throws IOException {
     Files.createDirectories(data().resolve("etcd"));
+    Files.createFile(data().resolve("cluster.lock"));
+
+    assertRejected("development build", "elanus export");
+  }
+
+  @Test
+  void rejectsTheBucketOfADevelopmentBuildWithoutItsEtcd() throws IOException {
+    Files.createDirectories(data().resolve("versitygw"));
     Files.createFile(data().resolve("cluster.lock"));
 
     assertRejected("development build", "elanus export");

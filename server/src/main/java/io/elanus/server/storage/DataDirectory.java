@@ -206,9 +206,13 @@ public final class DataDirectory implements AutoCloseable {
   private static void rejectForeignDirectory(Path root) throws IOException, StartupException {
     // In this order, because a concurrent first start writes FORMAT before any other file.
     if (containsForeignFiles(root) && !Files.exists(root.resolve("FORMAT"))) {
+      boolean hasStores =
+          Files.isDirectory(root.resolve("meta")) && Files.isDirectory(root.resolve("wal"));
       throw new StartupException(
           root
-              + " is not empty and was not created by Elanus; choose an empty directory with --data",
+              + (hasStores
+                  ? " has data but lacks the file FORMAT; restore that from a copy"
+                  : " is not empty and was not created by Elanus; choose an empty directory with --data"),
           null);
     }
   }

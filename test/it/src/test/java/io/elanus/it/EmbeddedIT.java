@@ -132,6 +132,13 @@ class EmbeddedIT {
   }
 
   @Test
+  void namesTheMissingFormatFile() throws Exception {
+    Files.createDirectories(directory.resolve("meta"));
+    Files.createDirectories(directory.resolve("wal"));
+    assertThatThrownBy(() -> Elanus.start(directory)).hasMessageContaining("lacks the file FORMAT");
+  }
+
+  @Test
   void rejectsDirectoryWithForeignFiles() throws Exception {
     Files.writeString(directory.resolve("thesis.txt"), "chapter one");
     assertThatThrownBy(() -> Elanus.start(directory))
