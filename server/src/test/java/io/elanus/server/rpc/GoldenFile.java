@@ -80,7 +80,7 @@ final class GoldenFile {
     for (Map.Entry<String, Format> entry : formats.entrySet()) {
       Function<Object, String> encode = entry.getValue().encode();
       List<Sample> samples = samples(entry.getKey(), entry.getValue());
-      Map<Sample, Integer> lengths = new IdentityHashMap<>();
+      IdentityHashMap<Sample, Integer> lengths = new IdentityHashMap<>();
       samples.forEach(sample -> lengths.put(sample, encode.apply(sample.value()).length()));
       samples.sort(Comparator.comparing(lengths::get)); // The shortest wins a tie.
       while (true) {
