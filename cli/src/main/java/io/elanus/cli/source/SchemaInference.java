@@ -203,8 +203,8 @@ public final class SchemaInference {
 
   /// Returns the text columns that the old functions read.
   private List<String> oldInputs() {
-    return Stream.ofNullable(old)
-        .flatMap(schema -> schema.functions().stream())
+    List<FunctionSchema> functions = old == null ? List.of() : old.functions();
+    return functions.stream()
         .map(function -> function.inputs().getFirst())
         .distinct()
         .flatMap(input ->

@@ -223,7 +223,7 @@ public final class SchemaMerge {
     boolean hasSameReaders =
         readers(old.functions(), field.name()).equals(readers(functions, field.name()));
     boolean isNullable =
-        fits && (hasSameReaders || former.flags().partitionKey())
+        (fits && (hasSameReaders || former.flags().partitionKey()))
             ? former.isNullable()
             : field.isNullable();
     boolean isMarked =
@@ -243,7 +243,7 @@ public final class SchemaMerge {
     return new FieldSchema.Flags(
         field.isPrimaryKey(),
         // An export has its keys, whichever way they came about.
-        request.isExport() && kept.primaryKey() ? kept.autoId() : field.isAutoId(),
+        (request.isExport() && kept.primaryKey()) ? kept.autoId() : field.isAutoId(),
         kept.partitionKey(),
         kept.clusteringKey(),
         /* dynamic= */ false,
