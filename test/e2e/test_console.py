@@ -702,7 +702,7 @@ def write_films(file):
 def cinema(tmp_path_factory):
     directory = tmp_path_factory.mktemp("cinema")
     write_films(directory / "films.csv")
-    with standalone(directory, token="root:Milvus") as server:
+    with standalone(directory, "common.security.defaultRootPassword=private", token="root:private") as server:
         server.run("import", directory / "films.csv", "--collection", FILMS, "--embed", "description", "--embed", "title",
                    "--model", "none")
         yield server
