@@ -50,7 +50,9 @@ record SimObjectWal(
                   case "list" -> list(call);
                   default -> call.invoke();
                 });
-    return new ObjectWal(store, meta, threads, new ObjectWalConfig(/* maxObjectsPerSecond= */ 50));
+    // The logs of a process share uploads only when its budget is used up.
+    int maxObjectsPerSecond = rng.split("budget").nextInt(2) == 0 ? 50 : 5;
+    return new ObjectWal(store, meta, threads, new ObjectWalConfig(maxObjectsPerSecond));
   }
 
   private Executor slow(Executor executor) {

@@ -5,23 +5,19 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
-import io.elanus.engine.log.WalErrors;
-import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.engine.log.WalRecord;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.NavigableMap;
-import java.util.NavigableSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /// The objects of one log. Keys have fixed-width numbers, so they sort by sequence number, and a
 /// *page* of 1,000 sequence numbers has a common prefix that one request lists.
@@ -48,6 +44,9 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
   /// @param sequence for a manifest, the start of the log; for a pack, its last object
   /// @param first the first object of a pack, and otherwise `sequence`
   record Entry(String key, boolean isManifest, long first, long sequence, long epoch, long bytes) {}
+
+  /// A shared object, and its member that belongs to this log.
+  record Shared(SharedObject object, SharedObject.Member member) {}
 
   private String root() {
     return ObjectKeys.WAL + "/" + pchannel.name() + "/";
@@ -85,14 +84,27 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
     return list("records/" + digits(page).substring(3));
   }
 
+  /// Returns the shared objects with a part of this log. Those of an epoch are in upload order.
+  List<Shared> listShared() {
+    return SharedObject.list(objects, pchannel).stream()
+        .flatMap(object -> object.members().stream().map(member -> new Shared(object, member)))
+        .filter(it -> it.member.pchannel().equals(pchannel))
+        .toList();
+  }
+
   /// Throws DATA_INTEGRITY if the object is missing or corrupt.
   LogObject read(long sequence, long epoch) {
     return read(keyOf(sequence, epoch), sequence);
   }
 
   private LogObject read(String key, long sequence) {
+    return LogObject.decode(key, sequence, get(key));
+  }
+
+  /// Throws DATA_INTEGRITY if the object is missing.
+  byte[] get(String key) {
     try {
-      return LogObject.decode(key, sequence, objects.get(key));
+      return objects.get(key);
     } catch (DbException e) {
       throw e.code() == ErrorCode.IO_KEY_NOT_FOUND ? damaged(key, "is missing").causedBy(e) : e;
     }
@@ -185,8 +197,9 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
         .forEach(objects::delete);
   }
 
-  /// Like [#readManifest], but derives a missing or corrupt manifest from the keys of the records.
-  Manifest readOrRebuildManifest() {
+  /// Like [#readManifest], but derives a missing or corrupt manifest from the keys of the records
+  /// and of the `shared` objects.
+  Manifest readOrRebuildManifest(List<Shared> shared) {
     try {
       Manifest stored = readManifest();
       if (stored.epoch() > 0) {
@@ -204,12 +217,18 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
         epochs.put(entry.sequence, entry.epoch);
       }
     }
+    // The last epoch may have stored no object of its own yet.
+    shared.stream()
+        .map(Shared::member)
+        .max(Comparator.comparingLong(SharedObject.Member::epoch))
+        .filter(member -> epochs.isEmpty() || member.epoch() > epochs.lastEntry().getValue())
+        .ifPresent(member -> epochs.put(member.sequence(), member.epoch()));
     if (epochs.isEmpty()) {
       epochs.put(0L, 0L);
     }
     MessageId known =
         epochs.lastKey() == 0 ? MessageId.NONE : LogObject.idOf(epochs.lastKey() - 1, 0);
-    return new Manifest(epochs.firstKey(), known, epochs, /* term= */ 0);
+    return new Manifest(epochs.firstKey(), known, epochs, /* term= */ 0, List.of());
   }
 
   void write(Manifest manifest) {
@@ -217,54 +236,12 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
     objects.put(key, LogObject.encode(key, /* acknowledged= */ -1, manifest.encode()));
   }
 
-  /// Returns the last record of the epoch of `former`, which has been fenced: that of the last
-  /// object before the first gap. A gap that a later object knows to be acknowledged is a loss. It
-  /// stays a part of the log, so that readers fail at it.
-  MessageId findLast(Manifest former, WalOpenOptions options) {
-    MessageId highWater = options.highWater();
-    long known = LogObject.sequenceOf(former.last());
-    long from = Math.max(known + 1, LogObject.sequenceOf(highWater));
-    NavigableSet<Long> found = new TreeSet<>();
-    long reach = from + ObjectLog.MAX_UPLOADS;
-    for (long page = from / PAGE; page <= reach / PAGE; page++) {
-      for (Entry entry : listPage(page)) {
-        if (entry.epoch > former.epoch()) {
-          throw damaged(entry.key, "has no manifest");
-        }
-        if (entry.epoch == former.epoch() && entry.sequence >= from) {
-          found.add(entry.sequence);
-          reach = entry.sequence + ObjectLog.MAX_UPLOADS;
-        }
-      }
-    }
-    MessageId last = former.last();
-    if (!found.isEmpty()) {
-      LogObject newest = readEnd(found.last(), former.epoch(), options);
-      // An unreadable object may have been acknowledged, and all before it too.
-      long end = Math.max(from - 1, newest == null ? found.last() : newest.acknowledged());
-      while (found.contains(end + 1)) {
-        end++;
-      }
-      if (end > known) {
-        LogObject object = end == found.last() ? newest : readEnd(end, former.epoch(), options);
-        last = object == null ? LogObject.idOf(end, 0) : object.records().getLast().id();
-      }
-    }
-    if (options.requiredEnd().isAfter(last)) {
-      throw WalErrors.endsBeforeHighWater(pchannel, last.value(), highWater);
-    }
-    return highWater.isAfter(last) ? highWater : last;
-  }
-
-  /// Returns null if a repair finds the object missing or corrupt.
-  private @Nullable LogObject readEnd(long sequence, long epoch, WalOpenOptions options) {
-    try {
-      return read(sequence, epoch);
-    } catch (DbException e) {
-      if (e.code() == ErrorCode.DATA_INTEGRITY && options.isRepair()) {
-        return null;
-      }
-      throw e;
+  /// Stores the tail that `manifest` has taken over as an object, if there is one.
+  void writeTail(Manifest manifest) {
+    if (!manifest.tail().isEmpty()) {
+      long sequence = manifest.epochs().lastKey();
+      String key = keyOf(sequence, manifest.epoch());
+      objects.put(key, LogObject.encode(key, sequence - 1, manifest.tail()));
     }
   }
 

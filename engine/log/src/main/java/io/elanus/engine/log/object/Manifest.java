@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /// Says which objects make up a log. A writer stores one when it opens or truncates the log.
 ///
@@ -17,9 +18,13 @@ import java.util.TreeMap;
 /// @param epochs the epochs by the sequence number of their first object. Each ends where the next
 ///   begins, and the last is the writer's own.
 /// @param term the writer's term, or 0 if it is unknown
-record Manifest(long start, MessageId last, NavigableMap<Long, Long> epochs, long term) {
+/// @param tail the records of the writer's first object, if it took them over from shared objects
+///   ([LogEnd]). They are in the manifest so that one upload both ends the former epoch and keeps
+///   them.
+record Manifest(
+    long start, MessageId last, NavigableMap<Long, Long> epochs, long term, List<ByteBuffer> tail) {
   /// Stands for a log that has never been opened.
-  static final Manifest NONE = new Manifest(0, MessageId.NONE, new TreeMap<>(), 0);
+  static final Manifest NONE = new Manifest(0, MessageId.NONE, new TreeMap<>(), 0, List.of());
 
   /// Returns the writer's epoch, or 0 for [#NONE].
   long epoch() {
@@ -31,30 +36,34 @@ record Manifest(long start, MessageId last, NavigableMap<Long, Long> epochs, lon
     return Objects.requireNonNull(epochs.floorEntry(sequence)).getValue();
   }
 
-  /// Ends the last epoch with the record `end`, and begins that of `writer`.
-  Manifest continuedBy(Fence writer, MessageId end) {
+  /// Begins the epoch of `writer` in a log that ends with the record `end`: after that record, or
+  /// with the object `tailSequence` if there is a `tail`.
+  Manifest continuedBy(Fence writer, MessageId end, long tailSequence, List<ByteBuffer> tail) {
     NavigableMap<Long, Long> continued = new TreeMap<>(epochs);
-    continued.put(LogObject.sequenceOf(end) + 1, writer.epoch());
-    return new Manifest(start, end, continued, writer.term());
+    continued.put(tail.isEmpty() ? LogObject.sequenceOf(end) + 1 : tailSequence, writer.epoch());
+    return new Manifest(start, end, continued, writer.term(), tail);
   }
 
+  /// Leaves out the tail, whose object must have been stored.
   Manifest truncatedTo(long sequence, MessageId end) {
     return new Manifest(
-        sequence, end, new TreeMap<>(epochs.tailMap(epochs.floorKey(sequence))), term);
+        sequence, end, new TreeMap<>(epochs.tailMap(epochs.floorKey(sequence))), term, List.of());
   }
 
   List<ByteBuffer> encode() {
     ByteBuffer out = ByteBuffer.allocate(2 * Long.BYTES * (1 + epochs.size()));
     out.putLong(start).putLong(last.value());
     epochs.forEach((first, epoch) -> out.putLong(first).putLong(epoch));
-    return List.of(out.flip(), ByteBuffer.allocate(Long.BYTES).putLong(0, term));
+    ByteBuffer writer = ByteBuffer.allocate(Long.BYTES).putLong(0, term);
+    return Stream.concat(Stream.of(out.flip(), writer), tail.stream()).toList();
   }
 
   static Manifest decode(List<WalRecord> records) {
     ByteBuffer in = records.getFirst().view();
     long term = records.get(1).view().getLong();
+    List<ByteBuffer> tail = records.stream().skip(2).map(WalRecord::view).toList();
     Manifest manifest =
-        new Manifest(in.getLong(), new MessageId(in.getLong()), new TreeMap<>(), term);
+        new Manifest(in.getLong(), new MessageId(in.getLong()), new TreeMap<>(), term, tail);
     while (in.hasRemaining()) {
       manifest.epochs.put(in.getLong(), in.getLong());
     }

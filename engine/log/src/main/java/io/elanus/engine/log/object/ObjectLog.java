@@ -16,15 +16,19 @@ import io.elanus.base.time.Timers;
 import io.elanus.engine.log.WalErrors;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalReader;
+import io.elanus.engine.log.WalRecord;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -55,6 +59,11 @@ import org.slf4j.LoggerFactory;
 /// If another writer had raised the fence, all three would fail with an unknown outcome, because
 /// that writer may have listed either object.
 ///
+/// If other logs wait for the budget too, the new records of the collecting object travel with
+/// theirs as a *part* of a [shared upload][SharedUploads], and are acknowledged when that is
+/// stored. The object is then *open*: it keeps collecting, and is uploaded as a whole within
+/// seconds.
+///
 /// Thread-safe. The state is confined to the backend's event loop.
 final class ObjectLog implements WalLog {
   /// The maximum number of objects that have been sent but not acknowledged.
@@ -74,10 +83,14 @@ final class ObjectLog implements WalLog {
   /// slow server, and the store's client abandons a connection that stalls.
   private static final int MAX_HEDGED_BYTES = 512 << 10;
 
-  /// The multiple of the usual duration after which an upload is hedged.
-  private static final int HEDGE_FACTOR = 3;
+  /// These three bound what a new writer downloads for an open object, and the time for which the
+  /// shared objects stay.
+  private static final int MAX_PARTS = 64;
 
-  private static final int PARALLEL_DELETES = 8;
+  private static final long MAX_SHARED_BYTES = 16 << 20;
+  private static final Duration MAX_OPEN = Duration.ofSeconds(5);
+
+  private static final int PARALLEL_REQUESTS = 8;
   private static final Duration CHECK_RETRY_DELAY = Duration.ofMillis(200);
   private static final ExponentialBackoff REPEAT =
       new ExponentialBackoff(Duration.ofSeconds(1), Duration.ofSeconds(4));
@@ -93,7 +106,21 @@ final class ObjectLog implements WalLog {
       WorkPool packing,
       UploadBudget budget,
       DownloadCache cache,
-      DownloadCache packingCache) {}
+      DownloadCache packingCache) {
+    /// Makes a blocking request for each item, a few at a time.
+    <T> CompletableFuture<Void> inParallel(List<T> items, Consumer<T> request) {
+      return Futures.allOf(
+          IntStream.range(0, Math.min(items.size(), PARALLEL_REQUESTS)).boxed().toList(),
+          lane ->
+              CompletableFuture.runAsync(
+                  () -> {
+                    for (int i = lane; i < items.size(); i += PARALLEL_REQUESTS) {
+                      request.accept(items.get(i));
+                    }
+                  },
+                  blocking));
+    }
+  }
 
   private enum State {
     /// Appends are accepted.
@@ -106,7 +133,7 @@ final class ObjectLog implements WalLog {
 
   /// The states of an object, in their order. It is forgotten once it is acknowledged.
   private enum UploadState {
-    /// It takes records, or waits for the budget or for earlier uploads.
+    /// It takes records, or waits for the budget or for earlier uploads. Parts of it may be shared.
     COLLECTING,
     /// Its content is fixed. An attempt is running, or waits to be repeated.
     UPLOADING,
@@ -125,7 +152,23 @@ final class ObjectLog implements WalLog {
     /// Encoded for the first attempt, and shared by all.
     byte[] content = new byte[0];
 
-    Timers.Cancellable repeat = () -> {};
+    /// Ends the time for which it is open, and later repeats its upload.
+    Timers.Cancellable timer = () -> {};
+
+    /// The number and size of the leading records that are in parts.
+    int sharedRecords;
+
+    long sharedRecordBytes;
+    int parts;
+
+    /// The size of the shared objects that have these parts.
+    long sharedObjectBytes;
+
+    /// The end of each stored part by its start, as indexes of records.
+    final Map<Integer, Integer> storedParts = new HashMap<>();
+
+    /// Whether it must be uploaded as a whole, even without new records.
+    boolean isDue;
 
     Upload(long sequence) {
       this.sequence = sequence;
@@ -141,17 +184,27 @@ final class ObjectLog implements WalLog {
       return state == UploadState.STORED;
     }
 
+    /// Returns the number of leading records that are in the store.
+    int storedRecords() {
+      int end = isStored() ? records.size() : 0;
+      while (storedParts.containsKey(end)) {
+        end = storedParts.get(end);
+      }
+      return end;
+    }
+
     void transition(UploadState from, UploadState to) {
       Invariant.check(state == from, "object %s is %s instead of %s", sequence, state, from);
       state = to;
     }
   }
 
-  /// An append, which completes when the object `sequence` is acknowledged.
+  /// An append, which completes when the record `end` is acknowledged.
   private record Append(
-      long sequence, List<MessageId> ids, CompletableFuture<List<MessageId>> ack) {}
+      MessageId end, List<MessageId> ids, CompletableFuture<List<MessageId>> ack) {}
 
   private final Deps deps;
+  private final SharedUploads shared;
   private final LogDirectory directory;
   private final Fence fence;
   private final EpochLease lease;
@@ -161,6 +214,15 @@ final class ObjectLog implements WalLog {
   private final ArrayDeque<Append> appends = new ArrayDeque<>();
   private final CompletableFuture<Void> drained = new CompletableFuture<>();
   private volatile Manifest manifest;
+  private final Runnable turn = this::onTurn;
+
+  /// The last record of the last object that is acknowledged as a whole.
+  private volatile MessageId completeEnd;
+
+  /// The acknowledged records of the next object. It changes after `completeEnd` and before `last`,
+  /// so that a reader finds each record up to `last` either here or in a complete object.
+  private volatile List<WalRecord> openRecords = List.of();
+
   private volatile MessageId last;
   private volatile State state = State.OPEN;
 
@@ -176,14 +238,22 @@ final class ObjectLog implements WalLog {
   private volatile long swept;
 
   /// Creates the handle for a stored manifest, after which `fence` has been checked.
-  ObjectLog(Deps deps, LogDirectory directory, Fence fence, Manifest manifest, PackIndex packs) {
+  ObjectLog(
+      Deps deps,
+      SharedUploads shared,
+      LogDirectory directory,
+      Fence fence,
+      Manifest manifest,
+      PackIndex packs) {
     this.deps = deps;
+    this.shared = shared;
     this.directory = directory;
     this.fence = fence;
     this.lease = new EpochLease(deps, directory, fence);
     this.packs = packs;
     this.packer = new LogPacker(this, deps, directory);
-    this.manifest = manifest;
+    this.manifest = manifest.truncatedTo(manifest.start(), manifest.last());
+    this.completeEnd = manifest.last();
     this.last = manifest.last();
     this.swept = manifest.start();
   }
@@ -230,7 +300,7 @@ final class ObjectLog implements WalLog {
     List<MessageId> ids = new ArrayList<>(records.size());
     for (ByteBuffer record : records) {
       if (uploads.isEmpty() || !uploads.getLast().takesRecords()) {
-        uploads.add(new Upload(LogObject.sequenceOf(last) + uploads.size() + 1));
+        uploads.add(new Upload(lastComplete() + uploads.size() + 1));
       }
       Upload upload = uploads.getLast();
       ids.add(LogObject.idOf(upload.sequence, upload.records.size()));
@@ -238,8 +308,10 @@ final class ObjectLog implements WalLog {
       upload.bytes += record.remaining();
       bytesInFlight += record.remaining();
     }
-    Append append =
-        new Append(LogObject.sequenceOf(last) + uploads.size(), ids, new CompletableFuture<>());
+    Upload newest = uploads.peekLast();
+    MessageId end =
+        newest == null ? last : LogObject.idOf(newest.sequence, newest.records.size() - 1);
+    Append append = new Append(end, ids, new CompletableFuture<>());
     appends.add(append);
     advance(/* hasBudget= */ false);
     return append.ack;
@@ -247,9 +319,13 @@ final class ObjectLog implements WalLog {
 
   /// Completes the appends that are acknowledged, and starts the uploads that are allowed.
   private void advance(boolean hasBudget) {
-    while (!appends.isEmpty() && appends.element().sequence <= LogObject.sequenceOf(last)) {
+    while (!appends.isEmpty() && !appends.element().end.isAfter(last)) {
       Append append = appends.remove();
       append.ack.complete(append.ids);
+    }
+    if (state == State.DRAINING && appends.isEmpty()) {
+      finishClosing(); // The next writer completes an open object.
+      return;
     }
     boolean needsBudget = false;
     for (Upload upload : uploads.stream().limit(MAX_UPLOADS).toList()) {
@@ -258,28 +334,87 @@ final class ObjectLog implements WalLog {
       }
       // Only the last object can be small.
       if (hasBudget || upload.bytes >= LARGE_BYTES || !upload.takesRecords()) {
-        upload.content =
-            LogObject.encode(keyOf(upload), LogObject.sequenceOf(last), upload.records);
+        upload.content = LogObject.encode(keyOf(upload), lastComplete(), upload.records);
+        upload.timer.cancel();
         upload.transition(UploadState.COLLECTING, UploadState.UPLOADING);
         attempt(upload);
       } else {
-        needsBudget = true;
+        needsBudget = upload.isDue || upload.sharedRecords < upload.records.size();
       }
     }
     if (needsBudget && !awaitsBudget) {
       awaitsBudget = true;
-      deps.budget.whenAllowed(() -> {
-        awaitsBudget = false;
-        advance(/* hasBudget= */ true);
-      });
-    }
-    if (state == State.DRAINING && appends.isEmpty()) {
-      finishClosing();
+      deps.budget.whenAllowed(turn);
     }
   }
 
+  private void onTurn() {
+    if (!shared.tryUpload(this)) {
+      awaitsBudget = false;
+      advance(/* hasBudget= */ true);
+    }
+  }
+
+  /// Returns the records that wait for the budget, or null if they must not be shared.
+  SharedUploads.@Nullable Offer offer() {
+    Upload upload = uploads.peekLast();
+    if (!awaitsBudget
+        || upload == null
+        || state != State.OPEN
+        || uploads.size() > MAX_UPLOADS
+        || !upload.takesRecords()
+        || upload.isDue
+        || upload.sharedRecords == upload.records.size()
+        || upload.bytes > SharedUploads.MAX_BYTES
+        || upload.parts >= MAX_PARTS
+        || upload.sharedObjectBytes >= MAX_SHARED_BYTES) {
+      return null;
+    }
+    return new SharedUploads.Offer(
+        new SharedObject.Member(pchannel(), fence.epoch(), upload.sequence),
+        upload.bytes - upload.sharedRecordBytes);
+  }
+
+  /// Hands the records of the [#offer] to a shared object with `objectBytes` of records, and gives
+  /// up this log's turn in the budget.
+  SharedUploads.Share share(long objectBytes) {
+    awaitsBudget = false;
+    deps.budget.withdraw(turn);
+    lease.renewEarly();
+    Upload upload = uploads.getLast();
+    int from = upload.sharedRecords;
+    int to = upload.records.size();
+    List<ByteBuffer> records = upload.records.subList(from, to);
+    // They are needed after their acknowledgment, when the caller may reuse its buffers.
+    records.replaceAll(it -> ByteBuffer.allocate(it.remaining()).put(it.duplicate()).flip());
+    upload.sharedRecords = to;
+    upload.sharedRecordBytes = upload.bytes;
+    upload.sharedObjectBytes += objectBytes;
+    if (upload.parts++ == 0) {
+      upload.timer = deps.scheduler.schedule(MAX_OPEN, () -> complete(upload));
+    }
+    return new SharedUploads.Share(
+        new SharedObject.Part(from, last, List.copyOf(records)),
+        isStored -> {
+          if (isStored) {
+            upload.storedParts.put(from, to);
+            checkIfStored();
+          } else {
+            complete(upload);
+          }
+        });
+  }
+
+  /// Uploads an open object as a whole in this log's next turn.
+  private void complete(Upload upload) {
+    upload.isDue = true;
+    advance(/* hasBudget= */ false);
+  }
+
   private void finishClosing() {
-    Invariant.check(uploads.isEmpty() && appends.isEmpty(), "%s has appends in flight", pchannel());
+    Invariant.check(appends.isEmpty(), "%s has appends in flight", pchannel());
+    uploads.forEach(upload -> upload.timer.cancel());
+    uploads.clear();
     state = State.CLOSED;
     drained.complete(null);
   }
@@ -303,7 +438,7 @@ final class ObjectLog implements WalLog {
   }
 
   private void reviewLater(Upload upload, long startNanos) {
-    upload.repeat =
+    upload.timer =
         deps.scheduler.schedule(REPEAT.delay(upload.attempts++), () -> review(upload, startNanos));
   }
 
@@ -313,8 +448,7 @@ final class ObjectLog implements WalLog {
       return;
     }
     // If all uploads are slow, further attempts only make them slower.
-    boolean isOutlier =
-        deps.budget.nanoTime() - startNanos >= HEDGE_FACTOR * deps.budget.usualDuration().toNanos();
+    boolean isOutlier = deps.budget.nanoTime() - startNanos >= deps.budget.slowDuration().toNanos();
     if (upload.running == 0
         || (upload.running == 1 && upload.bytes < MAX_HEDGED_BYTES && isOutlier)) {
       deps.budget.whenAllowed(() -> attempt(upload));
@@ -331,7 +465,7 @@ final class ObjectLog implements WalLog {
     }
     if (failure == null) {
       upload.transition(UploadState.UPLOADING, UploadState.STORED);
-      upload.repeat.cancel();
+      upload.timer.cancel();
       deps.budget.recordUpload(startNanos);
     } else if (state == State.DRAINING) {
       fail(closeReason());
@@ -340,26 +474,40 @@ final class ObjectLog implements WalLog {
           .addKeyValue("pchannel", pchannel())
           .log("WAL upload failed, retrying: {}", Futures.unwrap(failure).getMessage());
     }
-    if (failure != null || upload == uploads.peek()) {
+    if (failure != null) {
+      check();
+    } else {
+      checkIfStored();
+    }
+  }
+
+  /// Checks the fence if that would acknowledge something.
+  private void checkIfStored() {
+    Upload first = uploads.peek();
+    if (first != null && (first.isStored() || first.storedRecords() > openRecords.size())) {
       check();
     }
   }
 
-  /// Checks the fence, which confirms the leading objects that are stored by now.
+  /// Checks the fence, which confirms the leading objects that are stored by now, and the leading
+  /// parts of the next one.
   private void check() {
     if (isChecking || isClosed()) {
       return;
     }
     isChecking = true;
     long stored = uploads.stream().takeWhile(Upload::isStored).count();
-    CompletableFuture<?> leased = stored == 0 ? Futures.done() : lease.check();
+    int inParts = uploads.stream().skip(stored).findFirst().map(Upload::storedRecords).orElse(0);
+    CompletableFuture<?> leased =
+        stored == 0 && inParts == openRecords.size() ? Futures.done() : lease.check();
     fence
         .check()
         .thenCompose(_ -> leased)
-        .whenCompleteAsync((_, failure) -> onChecked(stored, failure), deps.loop.unlessClosed());
+        .whenCompleteAsync(
+            (_, failure) -> onChecked(stored, inParts, failure), deps.loop.unlessClosed());
   }
 
-  private void onChecked(long stored, @Nullable Throwable failure) {
+  private void onChecked(long stored, int inParts, @Nullable Throwable failure) {
     isChecking = false;
     if (isClosed()) {
       return;
@@ -368,9 +516,10 @@ final class ObjectLog implements WalLog {
       for (long i = 0; i < stored; i++) {
         acknowledge(uploads.remove());
       }
-      if (!uploads.isEmpty() && uploads.element().isStored()) {
-        check();
+      if (inParts > openRecords.size()) {
+        acknowledgeParts(uploads.element(), inParts);
       }
+      checkIfStored();
       advance(/* hasBudget= */ false);
     } else if (Futures.errorOf(failure).code() == ErrorCode.CHANNEL_NOT_AVAILABLE) {
       fail(Futures.errorOf(failure));
@@ -383,7 +532,7 @@ final class ObjectLog implements WalLog {
 
   private void acknowledge(Upload upload) {
     Invariant.check(
-        upload.isStored() && upload.sequence == LogObject.sequenceOf(last) + 1,
+        upload.isStored() && upload.sequence == lastComplete() + 1,
         "acknowledging the %s object %s after the record %s",
         upload.state,
         upload.sequence,
@@ -394,16 +543,44 @@ final class ObjectLog implements WalLog {
         "%s bytes are in flight in %s objects",
         bytesInFlight,
         uploads.size());
-    last = LogObject.idOf(upload.sequence, upload.records.size() - 1);
+    completeEnd = LogObject.idOf(upload.sequence, upload.records.size() - 1);
+    openRecords = List.of();
+    last = completeEnd;
     packer.onAcknowledged(upload.sequence, keyOf(upload), upload.content);
+  }
+
+  /// Acknowledges the first `count` records of the open object.
+  private void acknowledgeParts(Upload upload, int count) {
+    Invariant.check(
+        upload.sequence == lastComplete() + 1 && count <= upload.sharedRecords,
+        "acknowledging %s records of the object %s after the record %s",
+        count,
+        upload.sequence,
+        last);
+    List<WalRecord> records = new ArrayList<>(openRecords);
+    for (int index = records.size(); index < count; index++) {
+      byte[] copy = upload.records.get(index).array();
+      records.add(new WalRecord(LogObject.idOf(upload.sequence, index), copy, 0, copy.length));
+    }
+    openRecords = records;
+    last = records.getLast().id();
+  }
+
+  /// Returns the sequence number of the last object that is acknowledged as a whole, or -1.
+  long lastComplete() {
+    return LogObject.sequenceOf(completeEnd);
+  }
+
+  /// Returns the acknowledged records after the [#lastComplete] object. The caller must not modify
+  /// the list.
+  List<WalRecord> openRecords() {
+    return openRecords;
   }
 
   /// Closes the log and fails the appends in flight, whose outcome the next writer decides.
   void fail(DbException reason) {
     closeReason = reason;
     state = State.DRAINING;
-    uploads.forEach(upload -> upload.repeat.cancel());
-    uploads.clear();
     while (!appends.isEmpty()) {
       appends.remove().ack.completeExceptionally(reason);
     }
@@ -424,7 +601,7 @@ final class ObjectLog implements WalLog {
   public MessageId positionAfterDamage(MessageId position) {
     long sequence = Math.max(manifest.start(), LogObject.sequenceOf(position) + 1);
     Set<String> page = null;
-    for (; sequence <= LogObject.sequenceOf(last) && packs.covering(sequence) == null; sequence++) {
+    for (; sequence <= lastComplete() && packs.covering(sequence) == null; sequence++) {
       if (page == null || sequence % LogDirectory.PAGE == 0) {
         page =
             directory.listPage(sequence / LogDirectory.PAGE).stream()
@@ -457,17 +634,18 @@ final class ObjectLog implements WalLog {
     return packs;
   }
 
-  /// Retains the object of the last record. The future also waits for the deletions.
+  /// Retains the last complete object. The future also waits for the deletions, and fails if those
+  /// of the shared objects do.
   @Override
   public CompletableFuture<Void> truncate(MessageId before) {
     return whileOpen(() -> {
       truncating = truncating.exceptionally(_ -> null).thenCompose(_ -> moveStart(before));
-      return truncating;
+      return truncating.thenRun(shared::requireSwept);
     });
   }
 
   private CompletableFuture<Void> moveStart(MessageId before) {
-    MessageId end = last;
+    MessageId end = completeEnd;
     long start = LogObject.sequenceOf(MessageId.min(before, end));
     if (start <= manifest.start()) {
       return swept < manifest.start() ? sweep() : Futures.done();
@@ -486,16 +664,13 @@ final class ObjectLog implements WalLog {
   CompletableFuture<Void> sweep() {
     Manifest confirmed = manifest;
     return Futures.submit(deps.blocking, () -> directory.findObsolete(confirmed, swept))
-        .thenCompose(keys ->
-            Futures.allOf(
-                IntStream.range(0, Math.min(keys.size(), PARALLEL_DELETES)).boxed().toList(),
-                lane -> CompletableFuture.runAsync(() -> delete(keys, lane), deps.blocking)))
+        .thenCompose(keys -> deps.inParallel(keys, this::deleteUnlessClosed))
         .thenRun(() -> swept = confirmed.start());
   }
 
-  private void delete(List<String> keys, int lane) {
-    for (int i = lane; i < keys.size() && !isClosed(); i += PARALLEL_DELETES) {
-      directory.objects().delete(keys.get(i));
+  private void deleteUnlessClosed(String key) {
+    if (!isClosed()) {
+      directory.objects().delete(key);
     }
   }
 

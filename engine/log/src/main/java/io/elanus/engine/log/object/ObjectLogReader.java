@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads the objects of an [ObjectLog], or their [Pack]s where there are some. A reader that is
 /// behind downloads ahead in parallel, within a limit on bytes, for which it lists the sizes of the
-/// objects.
+/// objects. The records of an object that is still open come from memory.
 ///
 /// Not thread-safe.
 final class ObjectLogReader implements WalReader {
@@ -65,7 +65,7 @@ final class ObjectLogReader implements WalReader {
       if (record == null && !batch.isEmpty() && !isNextDownloaded()) {
         break; // Also keeps a failure from discarding the batch.
       } else if (record == null) {
-        takeNextObject();
+        takeNext();
       } else if (batch.isEmpty() || bytes + record.length() <= maxBytes) {
         bytes += record.length();
         batch.add(records.remove());
@@ -80,8 +80,14 @@ final class ObjectLogReader implements WalReader {
     return !downloads.isEmpty() && downloads.element().task.state() == FutureTask.State.SUCCESS;
   }
 
-  private void takeNextObject() {
+  private void takeNext() {
     long sequence = LogObject.sequenceOf(next);
+    List<WalRecord> open = log.openRecords();
+    if (!open.isEmpty() && LogObject.sequenceOf(open.getFirst().id()) == sequence) {
+      open.stream().filter(it -> !next.isAfter(it.id())).forEach(records::add);
+      next = open.getLast().id().next();
+      return;
+    }
     if (!isNextDownloaded()) {
       downloadFrom(sequence);
     }
@@ -106,7 +112,7 @@ final class ObjectLogReader implements WalReader {
   private void downloadFrom(long first) {
     Manifest manifest = log.manifest();
     requireRetained(manifest, first);
-    long last = Math.min(LogObject.sequenceOf(log.lastId()), limit);
+    long last = Math.min(log.lastComplete(), limit);
     long bytes = downloads.stream().mapToLong(Download::bytes).sum();
     long sequence = downloads.isEmpty() ? first : downloads.getLast().last + 1;
     while (sequence <= last && downloads.size() < MAX_DOWNLOADS && bytes < MAX_BYTES_AHEAD) {

@@ -31,10 +31,14 @@ public final class ObjectWal implements WalBackend {
   private static final long PACKING_CACHE_BYTES = 4 << 20;
   private static final int MAX_QUEUED_PACKS = 256;
 
+  /// How often the search for the end of a log is repeated before its failure counts as damage.
+  private static final int RECOVERY_RETRIES = 2;
+
   private final ObjectStore objects;
   private final MetaStore meta;
   private final ObjectLog.Deps deps;
   private final Map<PChannel, ObjectLog> logs = new TreeMap<>();
+  private final SharedUploads shared;
   private boolean closed;
 
   public ObjectWal(ObjectStore objects, MetaStore meta, Threads threads, ObjectWalConfig config) {
@@ -54,6 +58,7 @@ public final class ObjectWal implements WalBackend {
             budget,
             new DownloadCache(scheduler, blocking, CACHE_BYTES),
             new DownloadCache(scheduler, blocking, PACKING_CACHE_BYTES));
+    this.shared = new SharedUploads(objects, deps, logs);
   }
 
   /// First lets the appends of an earlier handle of this backend complete, because fencing it would
@@ -79,20 +84,30 @@ public final class ObjectWal implements WalBackend {
       LogDirectory directory, long term, long above, WalOpenOptions options) {
     return Fence.raise(meta, directory.pchannel(), term, above)
         .thenCompose(fence -> {
-          CompletableFuture<CompletableFuture<ObjectLog>> recovered =
-              Futures.submit(deps.blocking(), () -> recover(directory, fence, options));
-          return recovered
-              // What a later writer has deleted looks like a loss.
-              .exceptionallyCompose(_ -> fence.check().thenCompose(_ -> recovered))
-              .thenCompose(log -> log);
+          CompletableFuture<ObjectLog> recovered =
+              recover(directory, fence, options, RECOVERY_RETRIES);
+          // What a later writer has deleted looks like a loss.
+          return recovered.exceptionallyCompose(_ -> fence.check().thenCompose(_ -> recovered));
         });
   }
 
-  /// Ends the former epoch and stores the manifest of the new one. Blocks.
+  /// Ends the former epoch and stores the manifest of the new one.
   private CompletableFuture<ObjectLog> recover(
+      LogDirectory directory, Fence fence, WalOpenOptions options, int retries) {
+    return Futures.submit(deps.blocking(), () -> tryRecover(directory, fence, options))
+        .thenCompose(log -> log)
+        .exceptionallyCompose(failure ->
+            // The former writer, or an overtaken opener, may have changed the objects meanwhile.
+            retries > 0 && Futures.errorOf(failure).code() == ErrorCode.DATA_INTEGRITY
+                ? recover(directory, fence, options, retries - 1)
+                : CompletableFuture.failedFuture(failure));
+  }
+
+  /// Blocks.
+  private CompletableFuture<ObjectLog> tryRecover(
       LogDirectory directory, Fence fence, WalOpenOptions options) {
-    Manifest former =
-        options.isRepair() ? directory.readOrRebuildManifest() : directory.readManifest();
+    LogEnd end = new LogEnd(deps, directory, options);
+    Manifest former = end.former();
     if (former.term() > fence.term() || directory.readOwners().lowestTerm() > fence.term()) {
       // The fence may hold nevertheless, in a metadata store that a recovery has replaced.
       throw WalErrors.fenced(fence.pchannel(), fence.term());
@@ -103,11 +118,16 @@ public final class ObjectWal implements WalBackend {
           .check()
           .thenCompose(_ -> takeOver(directory, fence.term(), former.epoch(), options));
     }
-    Manifest manifest = former.continuedBy(fence, directory.findLast(former, options));
-    directory.write(manifest);
-    PackIndex packs = new PackIndex();
-    directory.listPacks(manifest).forEach(packs::add);
-    return fence.check().thenApply(_ -> new ObjectLog(deps, directory, fence, manifest, packs));
+    return end.continueWith(fence)
+        .thenCompose(manifest -> {
+          directory.write(manifest);
+          directory.writeTail(manifest);
+          PackIndex packs = new PackIndex();
+          directory.listPacks(manifest).forEach(packs::add);
+          return fence
+              .check()
+              .thenApply(_ -> new ObjectLog(deps, shared, directory, fence, manifest, packs));
+        });
   }
 
   private CompletableFuture<WalLog> register(ObjectLog log) {
@@ -120,6 +140,7 @@ public final class ObjectWal implements WalBackend {
     }
     logs.put(log.pchannel(), log);
     log.sweep(); // The next one finds what a failure leaves behind.
+    shared.sweepLater(log.pchannel());
     return CompletableFuture.completedFuture(log);
   }
 

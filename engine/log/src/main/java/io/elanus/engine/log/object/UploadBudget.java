@@ -11,6 +11,9 @@ import java.util.ArrayDeque;
 ///
 /// Confined to the backend's event loop.
 final class UploadBudget {
+  /// The multiple of the usual duration from which an upload is slow.
+  private static final int SLOW_FACTOR = 3;
+
   private final int rate;
   private final Clock clock;
   private final Scheduler scheduler;
@@ -34,9 +37,9 @@ final class UploadBudget {
     usualNanos += (clock.nanoTime() - startNanos - usualNanos) / 4;
   }
 
-  /// Returns the moving average of the time that an upload takes.
-  Duration usualDuration() {
-    return Duration.ofNanos(usualNanos);
+  /// Returns the duration from which an upload is an outlier among the recent ones.
+  Duration slowDuration() {
+    return Duration.ofNanos(SLOW_FACTOR * usualNanos);
   }
 
   /// Runs `upload` at once if the budget allows, and otherwise in its turn.
@@ -44,6 +47,14 @@ final class UploadBudget {
     waiting.add(upload);
     if (waiting.size() == 1) {
       grant();
+    }
+  }
+
+  /// Cancels the turn of `upload`, if it has one. The running upload calls this for those that it
+  /// has made unnecessary.
+  void withdraw(Runnable upload) {
+    if (!upload.equals(waiting.peek())) {
+      waiting.remove(upload);
     }
   }
 

@@ -1,0 +1,219 @@
+package io.elanus.engine.log.object;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Futures;
+import io.elanus.base.time.Timers;
+import io.elanus.engine.log.object.SharedObject.Member;
+import io.elanus.engine.log.object.SharedObject.Part;
+import io.elanus.engine.storage.object.ObjectStore;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Lets the logs of a process that wait for the [UploadBudget] share one upload, so that the
+/// latency of a write does not grow with the number of busy PChannels.
+///
+/// A [SharedObject] is temporary. Each log keeps its records in memory, and later stores them as an
+/// object of its own. Only a writer that takes a log over before that reads the shared objects
+/// ([LogEnd]). A shared upload is not repeated either: if it fails or is slow, the logs upload
+/// their own objects at once.
+///
+/// Confined to the backend's event loop.
+final class SharedUploads {
+  /// The maximum size of the records in a shared object, and in each of its members.
+  static final int MAX_BYTES = 2 << 20;
+
+  private static final Logger LOG = LoggerFactory.getLogger(SharedUploads.class);
+
+  /// Bounds the requests and the memory while the store hangs.
+  private static final int MAX_RUNNING = 16;
+
+  private static final Duration MIN_PATIENCE = Duration.ofSeconds(1);
+  private static final Duration SWEEP_DELAY = Duration.ofSeconds(5);
+
+  /// The records that a log has not begun to upload.
+  record Offer(Member member, long bytes) {}
+
+  /// An accepted [Offer].
+  ///
+  /// @param onOutcome is told whether the part is stored. After `false`, it may be told again.
+  record Share(Part part, Consumer<Boolean> onOutcome) {}
+
+  private final ObjectStore objects;
+  private final ObjectLog.Deps deps;
+  private final Map<PChannel, ObjectLog> logs;
+  private long uploaded;
+  private int running;
+  private boolean isSweepPending;
+  private boolean isSweeping;
+  private volatile @Nullable DbException sweepFailure;
+
+  /// Creates the uploads of a live view of the latest handle of each log.
+  SharedUploads(ObjectStore objects, ObjectLog.Deps deps, Map<PChannel, ObjectLog> logs) {
+    this.objects = objects;
+    this.deps = deps;
+    this.logs = logs;
+  }
+
+  /// Uses the turn of `first` in the budget for its records and those of other logs. Returns false
+  /// if there is nothing to share.
+  boolean tryUpload(ObjectLog first) {
+    if (running >= MAX_RUNNING || first.offer() == null) {
+      return false;
+    }
+    List<ObjectLog> candidates = new ArrayList<>(logs.values());
+    candidates.remove(first);
+    candidates.addFirst(first);
+    String directory = SharedObject.directoryOf(first.pchannel());
+    List<ObjectLog> sharing = new ArrayList<>();
+    List<Member> members = new ArrayList<>();
+    long bytes = 0;
+    int namesLength = 0;
+    for (ObjectLog log : candidates) {
+      Offer offer = log.offer();
+      if (offer != null
+          && bytes + offer.bytes <= MAX_BYTES
+          && namesLength + offer.member.name().length() <= SharedObject.MAX_NAMES_LENGTH
+          && SharedObject.directoryOf(log.pchannel()).equals(directory)) {
+        sharing.add(log);
+        members.add(offer.member);
+        bytes += offer.bytes;
+        namesLength += offer.member.name().length();
+      }
+    }
+    if (sharing.size() < 2) {
+      return false;
+    }
+    long total = bytes;
+    upload(
+        SharedObject.of(uploaded++, members),
+        sharing.stream().map(log -> log.share(total)).toList(),
+        first.pchannel());
+    return true;
+  }
+
+  private void upload(SharedObject object, List<Share> shares, PChannel pchannel) {
+    byte[] content = object.encode(shares.stream().map(Share::part).toList());
+    Consumer<Boolean> report = isStored -> shares.forEach(it -> it.onOutcome.accept(isStored));
+    Duration patience = Collections.max(List.of(MIN_PATIENCE, deps.budget().slowDuration()));
+    Timers.Cancellable timeout = deps.scheduler().schedule(patience, () -> report.accept(false));
+    long startNanos = deps.budget().nanoTime();
+    running++;
+    CompletableFuture.runAsync(() -> objects.put(object.key(), content), deps.blocking())
+        .whenCompleteAsync(
+            (_, failure) -> {
+              running--;
+              timeout.cancel();
+              if (failure == null) {
+                deps.budget().recordUpload(startNanos);
+              }
+              report.accept(failure == null);
+              sweepLater(pchannel);
+            },
+            deps.loop().unlessClosed());
+  }
+
+  /// Deletes the obsolete objects in the directory of `pchannel` soon, and then repeatedly until
+  /// none of this process is left. An idle process therefore makes no requests.
+  void sweepLater(PChannel pchannel) {
+    if (!isSweepPending) {
+      isSweepPending = true;
+      deps.scheduler().schedule(SWEEP_DELAY, () -> sweep(pchannel));
+    }
+  }
+
+  /// Throws the error of the last sweep, if it has failed. Thread-safe.
+  void requireSwept() {
+    DbException failure = sweepFailure;
+    if (failure != null) {
+      throw failure;
+    }
+  }
+
+  private void sweep(PChannel pchannel) {
+    isSweepPending = false;
+    if (isSweeping) {
+      sweepLater(pchannel);
+      return;
+    }
+    isSweeping = true;
+    Sweep sweep = new Sweep(Map.copyOf(logs));
+    Futures.submit(deps.blocking(), () -> sweep.findObsolete(pchannel))
+        .thenCompose(keys -> deps.inParallel(keys, objects::delete))
+        .whenCompleteAsync(
+            (_, failure) -> {
+              isSweeping = false;
+              if (failure != null && sweepFailure == null) {
+                LOG.atWarn()
+                    .log(
+                        "failed to delete shared WAL objects, retrying: {}",
+                        Futures.unwrap(failure).getMessage());
+              }
+              sweepFailure = failure == null ? null : Futures.errorOf(failure);
+              if (failure != null || sweep.hasOwnLeft) {
+                sweepLater(pchannel);
+              }
+            },
+            deps.loop().unlessClosed());
+  }
+
+  /// One search for the shared objects whose parts are all stored elsewhere: in the log's own
+  /// object, or in the manifest of a later epoch. It considers the objects of this process and of
+  /// the writers that it has replaced. Of several successors, the last one deletes an object.
+  private final class Sweep {
+    private final Map<PChannel, ObjectLog> handles;
+    private final Map<PChannel, Long> latestEpochs = new HashMap<>();
+    private boolean hasOwnLeft;
+
+    Sweep(Map<PChannel, ObjectLog> handles) {
+      this.handles = handles;
+    }
+
+    /// Blocks.
+    List<String> findObsolete(PChannel pchannel) {
+      List<String> keys = new ArrayList<>();
+      for (SharedObject object : SharedObject.list(objects, pchannel)) {
+        List<Member> members = object.members();
+        if (members.stream().noneMatch(member -> localEpoch(member) >= member.epoch())) {
+          continue;
+        }
+        if (members.stream().allMatch(this::isObsolete)) {
+          keys.add(object.key());
+        } else {
+          hasOwnLeft |= members.stream().anyMatch(member -> localEpoch(member) == member.epoch());
+        }
+      }
+      return keys;
+    }
+
+    private long localEpoch(Member member) {
+      ObjectLog log = handles.get(member.pchannel());
+      return log == null ? 0 : log.manifest().epoch();
+    }
+
+    private boolean isObsolete(Member member) {
+      ObjectLog log = handles.get(member.pchannel());
+      if (log != null && localEpoch(member) == member.epoch()) {
+        if (member.sequence() <= log.lastComplete()) {
+          return true;
+        }
+        if (!log.isClosed()) {
+          return false;
+        }
+      }
+      return localEpoch(member) > member.epoch()
+          || latestEpochs.computeIfAbsent(
+                  member.pchannel(), it -> new LogDirectory(objects, it).readOwners().latestEpoch())
+              > member.epoch();
+    }
+  }
+}
