@@ -74,8 +74,7 @@ public record Host(
         storage.objects(),
         guard,
         guard.version(),
-        new ChecksumVerifier(storage.objects()),
-        /* holdsWal= */ storage.hasSlowWal());
+        new ChecksumVerifier(storage.objects()));
   }
 
   StreamingNode newStreamingNode(

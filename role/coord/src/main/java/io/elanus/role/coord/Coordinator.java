@@ -16,7 +16,6 @@ import io.elanus.role.coord.broadcast.BroadcastRouter;
 import io.elanus.role.coord.broadcast.Broadcaster;
 import io.elanus.role.coord.broadcast.BroadcasterDeps;
 import io.elanus.role.coord.broadcast.BroadcasterMetrics;
-import io.elanus.role.coord.catalog.ChannelPlacer;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.context.CoordinatorContext;
 import io.elanus.role.coord.context.CoordinatorDeps;
@@ -122,12 +121,7 @@ public final class Coordinator implements AutoCloseable {
     this.tso = new Tso(runtime.threads(), store, terms, deps.leadership(), runtime.metrics());
     this.channels = new ChannelAssigner(deps, store, terms);
     this.rootCoord =
-        new RootCoord(
-            deps,
-            store,
-            channels.pchannels(),
-            new ChannelPlacer.Usage(
-                channels::owner, channels::isBusy, channels.damaged()::containsKey));
+        new RootCoord(deps, store, channels.pchannels(), channels.damaged()::containsKey);
     AckCallbacks callbacks = new AckCallbacks();
     BroadcasterDeps.Services services =
         new BroadcasterDeps.Services(

@@ -19,8 +19,6 @@ final class Channel {
   /// The time constant of the moving averages of the load.
   private static final double SMOOTHING_NANOS = (double) Duration.ofSeconds(10).toNanos();
 
-  private static final double BUSY_BYTES_PER_SECOND = 8 << 20;
-
   enum State {
     /// The owner under the previous coordinator has not been asked whether it serves the channel.
     UNINITIALIZED,
@@ -95,10 +93,6 @@ final class Channel {
   /// Returns the moving average of the VChannel count.
   double vchannels() {
     return vchannels;
-  }
-
-  boolean isBusy() {
-    return bytesPerSecond >= BUSY_BYTES_PER_SECOND;
   }
 
   OpenChannel openRequest() {

@@ -41,7 +41,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -74,7 +73,7 @@ import org.slf4j.LoggerFactory;
 /// owner therefore gets no more time ticks by the time the new owner can write.
 ///
 /// Thread-safe: state is confined to the `coord/balance` event loop; other threads read only
-/// `owners`, `busy`, `damaged` and the futures.
+/// `owners`, `damaged` and the futures.
 public final class ChannelAssigner implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ChannelAssigner.class);
   private static final int MAILBOX_CAPACITY = 65_536;
@@ -120,7 +119,6 @@ public final class ChannelAssigner implements AutoCloseable {
   private final List<PChannel> pchannels = new ArrayList<>();
   private final TreeMap<PChannel, Channel> channels = new TreeMap<>();
   private final ConcurrentSkipListMap<PChannel, NodeId> owners = new ConcurrentSkipListMap<>();
-  private final Set<PChannel> busy = ConcurrentHashMap.newKeySet();
   private final ConcurrentSkipListMap<PChannel, Damage> damaged = new ConcurrentSkipListMap<>();
   private final AtomicBoolean reconcileQueued = new AtomicBoolean();
   private final List<Timers.Cancellable> timers = new ArrayList<>();
@@ -227,11 +225,6 @@ public final class ChannelAssigner implements AutoCloseable {
     } else if (stuck.isDone()) {
       stuck = new CompletableFuture<>();
     }
-  }
-
-  /// Returns whether `pchannel` receives so much data that new shards should avoid it.
-  public boolean isBusy(PChannel pchannel) {
-    return busy.contains(pchannel);
   }
 
   /// Returns the node that serves `pchannel`, or null while it is changing owners.
@@ -414,11 +407,6 @@ public final class ChannelAssigner implements AutoCloseable {
       }
       channel.record(report, runtime.threads().clock().nanoTime());
       setDamage(channel.pchannel, report.damaged() ? damageOfOpen(channel) : null);
-      if (channel.isBusy()) {
-        busy.add(channel.pchannel);
-      } else {
-        busy.remove(channel.pchannel);
-      }
       if (state == State.UNINITIALIZED) {
         transition(channel, State.ASSIGNED);
       }

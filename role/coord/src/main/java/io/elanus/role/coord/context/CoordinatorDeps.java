@@ -33,15 +33,12 @@ public record CoordinatorDeps(
       Threads threads, Clock clock, Rng rng, MeterRegistry metrics, Tracer tracer) {}
 
   /// The metadata store and the object store. The coordinator starts and closes `guard`.
-  ///
-  /// @param holdsWal whether the WAL is in the object store too
   public record Stores(
       MetaStore meta,
       ObjectStore objects,
       MetadataGuard guard,
       ClusterVersionStore version,
-      ObjectVerifier verifier,
-      boolean holdsWal) {}
+      ObjectVerifier verifier) {}
 
   /// Clients for the nodes of the other roles.
   public record Nodes(

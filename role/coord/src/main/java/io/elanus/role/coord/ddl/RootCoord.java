@@ -35,6 +35,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Wires the catalog, its ack callbacks and the DDL handlers. Call [#register] and
@@ -64,13 +65,13 @@ public final class RootCoord {
       CoordinatorDeps deps,
       FencedStore store,
       List<PChannel> pchannels,
-      ChannelPlacer.Usage usage) {
+      Predicate<PChannel> isDamaged) {
     this.deps = deps;
     this.store = store;
     this.pchannels = List.copyOf(pchannels);
     store.budget().attach(catalog);
     this.groups = new ResourceGroupManager(catalog, deps.nodes().queryNodes(), store);
-    this.placer = new ChannelPlacer(pchannels, usage, /* isSharing= */ deps.stores().holdsWal());
+    this.placer = new ChannelPlacer(pchannels, isDamaged);
     this.defaults = new RbacDefaults(deps.config(), this::newRootUser);
   }
 

@@ -117,6 +117,43 @@ class BalancePolicyProperties {
         });
   }
 
+  /// Adds nodes as [ChannelBalancer] does, a few channels at a time.
+  private static List<ChannelLoad> grow(List<NodeId> nodes, List<ChannelLoad> initial) {
+    List<ChannelLoad> channels = initial;
+    while (countSpread(nodes, channels) > 1) {
+      channels =
+          apply(
+              channels, BalancePolicy.rampUp(BalancePolicy.evenCounts(nodes, channels), channels));
+    }
+    return balance(nodes, channels);
+  }
+
+  @Test
+  void addedNodesTakeTheirShareOfTheShards() {
+    for (int shards : new int[] {12, 20, 30, 100}) {
+      for (double ratePerShard : new double[] {0, 2_000, BUSY}) {
+        List<ChannelLoad> channels = new ArrayList<>();
+        for (int i = 0; i < 16; i++) {
+          int count = shards / 16 + (i < shards % 16 ? 1 : 0);
+          channels.add(
+              new ChannelLoad(
+                  PChannel.of("c", i),
+                  new NodeId(1),
+                  count,
+                  count * ratePerShard,
+                  /* pinned= */ false));
+        }
+        for (int size : new int[] {3, 5}) {
+          channels = grow(nodes(size), channels);
+
+          assertThat(Collections.max(perNode(nodes(size), channels, ChannelLoad::vchannels)))
+              .as("%s shards on %s nodes", shards, size)
+              .isLessThanOrEqualTo(1.25 * shards / size);
+        }
+      }
+    }
+  }
+
   @Test
   void spreadsBusyChannels() {
     Seeds.forEach(

@@ -228,8 +228,7 @@ class ChannelAssignerTest {
                     new MemoryObjectStore(),
                     MetadataGuard.NONE,
                     ClusterVersionStore.LATEST,
-                    ObjectVerifier.NONE,
-                    /* holdsWal= */ false),
+                    ObjectVerifier.NONE),
                 new CoordinatorDeps.Nodes(
                     members,
                     new FakeServiceRegistry<>(),
