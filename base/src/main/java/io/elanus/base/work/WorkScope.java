@@ -155,6 +155,15 @@ public final class WorkScope implements AutoCloseable {
     return scope == null ? Cancellation.NONE : scope.cancellation;
   }
 
+  /// Returns whether the calling thread works for an [Execution], even in a detached scope.
+  public static boolean isInExecution() {
+    WorkScope scope = CURRENT.get();
+    while (scope != null && scope.execution == null) {
+      scope = scope.outer;
+    }
+    return scope != null;
+  }
+
   /// Acquires a lock whose holder may be waiting for the disk or a remote store, unless the current
   /// scope is cancelled first. A long wait counts as a [DiskWait].
   public static void lock(Lock lock) {

@@ -24,6 +24,9 @@ public final class CacheMetrics {
     metrics.gauge("size_bytes", Stats::sizeBytes, "Disk space of the block cache");
     metrics.gauge("limit_bytes", Stats::limitBytes, "Current size limit of the block cache");
     metrics.counter("requests", Stats::requests, "Requests of the cache to the object store");
+    metrics.counter("read_requests", Stats::readRequests, "Requests for searches and queries");
+    metrics.counter("warmup_requests", Stats::warmupRequests, "Requests that warm up a move");
+    metrics.counter("warmup_bytes", Stats::warmupBytes, "Bytes read to warm up a move");
     metrics.counter("fetched_bytes", Stats::fetchedBytes, "Bytes read from the object store");
     metrics.counter("evicted_bytes", Stats::evictedBytes, "Bytes evicted from the block cache");
     metrics.counter("misses", Stats::misses, "Waits of readers for the object store");

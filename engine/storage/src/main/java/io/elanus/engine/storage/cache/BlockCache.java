@@ -16,11 +16,13 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,6 +51,8 @@ public final class BlockCache implements AutoCloseable {
   /// The hand clears the marks in its first round, and finds the unmarked pages in its second.
   private static final int ROUNDS = 2;
 
+  private static final long COOLING_SECONDS = 30;
+
   private static final long MIN_CHECK_SECONDS = 15;
   private static final long MAX_CHECK_SECONDS = 600;
   private static final int CHECKS_PER_SECOND = 20;
@@ -57,6 +61,7 @@ public final class BlockCache implements AutoCloseable {
   private final String location;
   private final BlockCacheConfig config;
   private final Fetcher fetcher;
+  private final CacheWarmer warmer;
   private final Clock clock;
   private final WorkPool maintenance;
   private final DiskBudget disk = new DiskBudget();
@@ -82,15 +87,29 @@ public final class BlockCache implements AutoCloseable {
   /// After an eviction has fallen short, the size below which another one would too.
   private volatile long futileBelowBytes;
 
+  /// Held while making room for a warm-up. Taken before the lock of `this`.
+  private final Object warmupRoom = new Object();
+
+  /// No page with less than this heat was left when a warm-up last looked for room.
+  private volatile int exhaustedHeat;
+
+  private volatile long cooledSeconds;
+
   /// The size of a cache, and its counters since the start.
   ///
+  /// @param readRequests the `requests` that searches and queries have started
+  /// @param warmupRequests the `requests` of [CacheSession#warm]
+  /// @param warmupBytes the size of the pages that those have fetched
   /// @param misses the number of times that a reader has waited for the object store
   /// @param failures the number of these waits that have failed
   public record Stats(
       long sizeBytes,
       long limitBytes,
       long requests,
+      long readRequests,
+      long warmupRequests,
       long fetchedBytes,
+      long warmupBytes,
       long evictedBytes,
       long misses,
       long failures) {}
@@ -105,6 +124,7 @@ public final class BlockCache implements AutoCloseable {
     this.location = location + " ";
     this.config = config;
     this.fetcher = new Fetcher(store, config.fetchTimeout(), threads);
+    this.warmer = new CacheWarmer(this, threads.clock());
     this.clock = threads.clock();
     this.startNanos = clock.nanoTime();
     this.maintenance = threads.pool("cache/maintenance", 1, 4);
@@ -162,7 +182,10 @@ public final class BlockCache implements AutoCloseable {
         sizeBytes.get(),
         limitBytes(),
         fetcher.requests.sum(),
+        fetcher.readRequests.sum(),
+        fetcher.warmupRequests.sum(),
         fetcher.fetchedBytes.sum(),
+        fetcher.warmupBytes.sum(),
         evictedBytes.sum(),
         fetcher.misses.sum(),
         fetcher.failures.sum());
@@ -179,6 +202,10 @@ public final class BlockCache implements AutoCloseable {
 
   Fetcher fetcher() {
     return fetcher;
+  }
+
+  CacheWarmer warmer() {
+    return warmer;
   }
 
   /// Returns the age of the cache, as of the last maintenance.
@@ -267,6 +294,11 @@ public final class BlockCache implements AutoCloseable {
     release(object);
   }
 
+  /// Adds a reference, which the caller must [#release], unless the object has been closed.
+  synchronized boolean retain(CachedObject object) {
+    return object.references.updateAndGet(count -> count == 0 ? 0 : count + 1) > 0;
+  }
+
   /// Drops a reference, and closes the file with the last one.
   synchronized void release(CachedObject object) {
     if (object.references.decrementAndGet() > 0) {
@@ -317,15 +349,83 @@ public final class BlockCache implements AutoCloseable {
       account(entry, bytes);
       return;
     }
-    long ceiling = limitBytes() - slackBytes() - bytes;
-    if (sizeBytes.getAndUpdate(size -> size <= ceiling ? size + bytes : size) <= ceiling) {
-      entry.allocatedBytes.addAndGet(bytes);
+    if (tryAccount(entry, bytes, limitBytes() - slackBytes())) {
       return;
     }
     synchronized (hand) {
       makeRoom(bytes);
       checkDisk(entry, bytes);
       account(entry, bytes);
+    }
+  }
+
+  private boolean tryAccount(CacheEntry entry, long bytes, long maxSizeBytes) {
+    long ceiling = maxSizeBytes - bytes;
+    boolean fits = sizeBytes.getAndUpdate(size -> size <= ceiling ? size + bytes : size) <= ceiling;
+    entry.allocatedBytes.addAndGet(fits ? bytes : 0);
+    return fits;
+  }
+
+  /// Beyond this size, the maintenance would move the hand, which evicts regardless of heat.
+  private long warmupLimitBytes() {
+    return limitBytes() - 2 * slackBytes();
+  }
+
+  /// Returns whether a warm-up can add `bytes` without evicting anything.
+  boolean hasRoomForWarmup(long bytes) {
+    return sizeBytes.get() + bytes <= warmupLimitBytes();
+  }
+
+  /// Like [#reserve], but evicts only what has less than `heat`, and returns false if that is not
+  /// enough. Closed files have no heat.
+  boolean reserveForWarmup(CacheEntry entry, long bytes, int heat) {
+    synchronized (warmupRoom) {
+      while (!tryAccount(entry, bytes, warmupLimitBytes())) {
+        int coldest = exhaustedHeat;
+        if (coldest >= heat) {
+          return false;
+        }
+        // Finding pages takes a scan, so it frees enough for many requests.
+        if (!evictColder(warmupLimitBytes() - bytes - slackBytes(), coldest + 1)) {
+          exhaustedHeat = coldest + 1;
+        }
+      }
+      return true;
+    }
+  }
+
+  /// Evicts what has less than `heat` until the cache has `targetBytes`, and returns whether it
+  /// has.
+  private boolean evictColder(long targetBytes, int heat) {
+    for (CacheEntry entry : closedFirst()) {
+      long wantedBytes = sizeBytes.get() - targetBytes;
+      if (wantedBytes <= 0) {
+        break;
+      }
+      evictFrom(
+          entry,
+          object ->
+              evictedBytes.add(
+                  config.isEvictionEnabled() ? object.evictColder(wantedBytes, heat) : 0));
+    }
+    return sizeBytes.get() <= targetBytes;
+  }
+
+  private synchronized List<CacheEntry> closedFirst() {
+    return entries.values().stream()
+        .sorted(Comparator.comparing(entry -> entry.open != null))
+        .toList();
+  }
+
+  /// Deletes a closed file, or passes the object of an open one to `action`.
+  private void evictFrom(CacheEntry entry, Consumer<CachedObject> action) {
+    CachedObject object = retainOrEvict(entry, /* isClosedEvictable= */ true);
+    if (object != null) {
+      try {
+        action.accept(object);
+      } finally {
+        release(object);
+      }
     }
   }
 
@@ -424,15 +524,30 @@ public final class BlockCache implements AutoCloseable {
       log.atDebug().setCause(e).log("failed to read the free space of the cache's disk");
     }
     onEvictable();
+    exhaustedHeat = 0;
     makeRoom(slackBytes());
     if (config.isEvictionEnabled() && config.ttl().isPositive()) {
-      unusedSince(seconds - config.ttl().toSeconds()).forEach(this::expire);
+      unusedSince(seconds - config.ttl().toSeconds())
+          .forEach(entry -> evictFrom(entry, this::expire));
+    }
+    if (seconds - cooledSeconds >= COOLING_SECONDS) {
+      openAndUsedSince(cooledSeconds - COOLING_SECONDS * CachedObject.COOLING_STEPS)
+          .forEach(CachedObject::cool);
+      cooledSeconds = seconds;
     }
     startChecks();
   }
 
   private synchronized List<CacheEntry> unusedSince(long oldest) {
     return entries.values().stream().filter(entry -> entry.usedSeconds < oldest).toList();
+  }
+
+  private synchronized List<CachedObject> openAndUsedSince(long oldest) {
+    return entries.values().stream()
+        .filter(entry -> entry.usedSeconds >= oldest)
+        .map(entry -> entry.open)
+        .filter(Objects::nonNull)
+        .toList();
   }
 
   private synchronized void startChecks() {
@@ -447,18 +562,11 @@ public final class BlockCache implements AutoCloseable {
     }
   }
 
-  private void expire(CacheEntry entry) {
-    CachedObject object = retainOrEvict(entry, /* isClosedEvictable= */ true);
-    if (object == null) {
-      return;
-    }
-    try {
-      object.age();
-      evict(object, entry.allocatedBytes.get());
-      entry.usedSeconds = object.isDraining() ? entry.usedSeconds : seconds;
-    } finally {
-      release(object);
-    }
+  private void expire(CachedObject object) {
+    CacheEntry entry = object.entry();
+    object.age();
+    evict(object, entry.allocatedBytes.get());
+    entry.usedSeconds = object.isDraining() ? entry.usedSeconds : seconds;
   }
 
   /// Checks an object less often the longer it has been unused. One of a single page is rarely

@@ -3,12 +3,15 @@ package io.elanus.engine.storage.cache;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.PagedMemory;
+import io.elanus.base.time.Deadline;
 import io.elanus.engine.storage.object.ObjectReader;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -137,6 +140,32 @@ public final class CacheSession implements ObjectReader {
       throw DbException.withMessageSuffix(
           ErrorCode.SERVICE_UNAVAILABLE, "object " + key + " is missing or truncated");
     }
+  }
+
+  /// Describes the cached pages of the mapped objects, by key, for the [#warm] of another cache.
+  /// Each array has a byte per page.
+  public Map<String, byte[]> heat() {
+    Map<String, byte[]> heat = new TreeMap<>();
+    mapped.forEach(object -> heat.put(object.entry().header.key(), object.heat()));
+    return heat;
+  }
+
+  /// Fetches the pages of the mapped objects that another cache has, hottest first, as far as that
+  /// evicts only colder ones. Needs no read, and skips objects that are closed meanwhile.
+  ///
+  /// @param heat the [#heat] of the other cache's session
+  /// @param deadline after which no request is started
+  /// @return completes with false if pages are left because of the deadline, and fails if a request
+  ///   does
+  public CompletableFuture<Boolean> warm(Map<String, byte[]> heat, Deadline deadline) {
+    List<CacheWarmer.Part> parts = new ArrayList<>();
+    for (CachedObject object : mapped) {
+      byte[] pages = heat.get(object.entry().header.key());
+      if (pages != null && pages.length == object.entry().header.pages()) {
+        parts.add(new CacheWarmer.Part(object, pages));
+      }
+    }
+    return cache.warmer().warm(parts, deadline);
   }
 
   /// Starts the request for the size of an object that will be opened soon.

@@ -5,6 +5,7 @@ import static io.elanus.engine.storage.cache.CacheFile.PAGE_BYTES;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.memory.DiskWait;
 import io.elanus.base.memory.RemoteMemory;
 import io.elanus.base.work.WorkScope;
@@ -26,6 +27,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -35,9 +37,23 @@ import org.jspecify.annotations.Nullable;
 /// marks of all pages, which sends later readers to [#load], where they mark their pages again.
 /// Once the reads that were running at that time have ended, [#evict] may free the unmarked pages.
 ///
+/// The *heat* of a page, from 0 to [#MAX_HEAT], says how much it has been read in the last minutes.
+/// It is the logarithm of a score that decays with each [#cool], and only guides the [CacheWarmer].
+///
 /// Thread-safe. The flags are written under the instance's lock, which is never held during a fetch
-/// or an eviction, and may be taken under that of the [BlockCache].
+/// or an eviction, and may be taken under those of the [BlockCache] and the [CacheWarmer].
 final class CachedObject extends RemoteMemory {
+  static final int MAX_HEAT = 7;
+
+  /// Stands for the heat of a page that is not cached.
+  static final byte ABSENT = -1;
+
+  /// After this many calls of [#cool], no heat is left.
+  static final int COOLING_STEPS = 16;
+
+  /// Larger ranges are split, because parallel requests are faster.
+  static final int MAX_FETCH_PAGES = 256;
+
   /// The table has an entry for the page, and the page counts toward the size of the cache.
   private static final int PRESENT = 1;
 
@@ -56,8 +72,13 @@ final class CachedObject extends RemoteMemory {
   private static final int RETAINED = 1 << 5;
   private static final int HELD = 1 << 6;
 
-  /// Larger ranges are split, because parallel requests are faster.
-  private static final int MAX_FETCH_PAGES = 256;
+  /// The page has been read since the last [#cool]. Readers set this flag without the lock, so it
+  /// can get lost.
+  private static final int TOUCHED = 1 << 7;
+
+  /// What a touch adds to the score of a borrowed page. Other pages get twice as much, because they
+  /// are index structures or filtered columns, which many reads share.
+  private static final int TOUCH_SCORE = 8;
 
   /// Fetching this many pages in vain is cheaper than another request.
   private static final int MAX_GAP_PAGES = 16;
@@ -73,6 +94,9 @@ final class CachedObject extends RemoteMemory {
   private final CacheEntry entry;
   private final CacheFile file;
   private final byte[] flags;
+
+  /// The score of each page as of the last [#cool]. Guarded by `this`.
+  private final byte[] scores;
 
   /// Makes callers of [#verifyIfModified] wait for a running one. Taken before the lock of `this`.
   private final Object verification = new Object();
@@ -124,6 +148,7 @@ final class CachedObject extends RemoteMemory {
     this.file = file;
     this.task = task;
     this.flags = new byte[entry.header.pages()];
+    this.scores = new byte[flags.length];
     long bytes = entry.header.dataOffset();
     int[] entries = file.readEntries(0, flags.length);
     for (int page = 0; page < flags.length; page++) {
@@ -174,8 +199,12 @@ final class CachedObject extends RemoteMemory {
   protected boolean isLoaded(long from, long to, Use use) {
     int marks = marksOf(use);
     for (int page = pageOf(from), last = pageOf(to - 1); page <= last; page++) {
-      if (((byte) FLAGS.getAcquire(flags, page) & marks) != marks) {
+      byte state = (byte) FLAGS.getAcquire(flags, page);
+      if ((state & marks) != marks) {
         return false;
+      }
+      if ((state & TOUCHED) == 0) {
+        byte _ = (byte) FLAGS.getAndBitwiseOr(flags, page, (byte) TOUCHED);
       }
     }
     return true;
@@ -242,7 +271,7 @@ final class CachedObject extends RemoteMemory {
         if (!has(page, VALID)) {
           invalid.add(page);
         } else if (marks != 0) {
-          update(page, marks, 0);
+          update(page, marks | TOUCHED, 0);
         }
       }
     }
@@ -320,16 +349,112 @@ final class CachedObject extends RemoteMemory {
   }
 
   private void start(Collection<Fetch> created) {
+    if (!created.isEmpty() && WorkScope.isInExecution()) {
+      cache.fetcher().readRequests.add(created.size());
+    }
     for (Fetch fetch : created) {
-      long offset = (long) fetch.first * PAGE_BYTES;
-      String key = entry.header.key();
       cache
           .fetcher()
           .submit(
-              key,
-              () -> fill(fetch, target -> cache.fetcher().read(key, offset, target)),
+              entry.header.key(),
+              () -> fill(fetch, target -> download(fetch, target)),
               error -> finish(fetch, error));
     }
+  }
+
+  private void download(Fetch fetch, MemorySegment target) {
+    cache.fetcher().read(entry.header.key(), (long) fetch.first * PAGE_BYTES, target);
+  }
+
+  private int scoreOf(int page) {
+    int touch = has(page, READABLE | DRAINING) ? 2 * TOUCH_SCORE : TOUCH_SCORE;
+    return Math.min(Byte.MAX_VALUE, scores[page] + (has(page, TOUCHED) ? touch : 0));
+  }
+
+  /// Every read needs the retained and the held pages, although it does not load them again.
+  private int heatOf(int page) {
+    return has(page, RETAINED | HELD)
+        ? MAX_HEAT
+        : Integer.SIZE - Integer.numberOfLeadingZeros(scoreOf(page));
+  }
+
+  /// Adds the recent touches to the scores, and lets those decay.
+  synchronized void cool() {
+    for (int page = 0; page < flags.length; page++) {
+      scores[page] = (byte) (scoreOf(page) * 3 / 4);
+      if (has(page, TOUCHED)) {
+        update(page, 0, TOUCHED);
+      }
+    }
+  }
+
+  /// Returns the heat of each page, or [#ABSENT].
+  synchronized byte[] heat() {
+    byte[] heat = new byte[flags.length];
+    for (int page = 0; page < flags.length; page++) {
+      heat[page] = has(page, PRESENT) ? (byte) heatOf(page) : ABSENT;
+    }
+    return heat;
+  }
+
+  /// Makes each page at least as hot as in another cache, whose readers are about to come here.
+  synchronized void inherit(byte[] heat) {
+    for (int page = 0; page < flags.length; page++) {
+      int score = (1 << Math.clamp(heat[page], 0, MAX_HEAT)) - 1;
+      scores[page] = (byte) Math.max(scores[page], score);
+    }
+    entry.usedSeconds = cache.seconds();
+  }
+
+  /// Returns the first missing pages at or after `from` that have the heat `level` in `heat`, as
+  /// many as share a request.
+  ///
+  /// @param withGaps whether the request may also cover other pages
+  synchronized int[] nextMissing(byte[] heat, int level, int from, boolean withGaps) {
+    long maxPages = Math.min(MAX_FETCH_PAGES, cache.maxReadAheadBytes() / PAGE_BYTES);
+    IntStream.Builder pages = IntStream.builder();
+    int first = -1;
+    int end = flags.length;
+    for (int page = from; page < end; page++) {
+      if (heat[page] == level && isMissing(page)) {
+        pages.add(page);
+        first = first < 0 ? page : first;
+        long reach = Math.min(first + maxPages, page + 2L + (withGaps ? MAX_GAP_PAGES : 0));
+        end = (int) Math.min(flags.length, reach);
+      } else if (first >= 0 && !isMissing(page)) {
+        break;
+      }
+    }
+    return pages.build().toArray();
+  }
+
+  /// Fetches ascending pages on the calling thread, which must hold a reference. Returns false if
+  /// some were left out because the cache has no room for pages of this heat.
+  boolean warm(int[] pages, int heat) {
+    List<Fetch> created;
+    synchronized (this) {
+      created = claim(pages);
+    }
+    boolean hasRoom = true;
+    DbException error = null;
+    for (Fetch fetch : created) {
+      try {
+        hasRoom = hasRoom && error == null && cache.reserveForWarmup(entry, fetch.bytes(), heat);
+        if (hasRoom) {
+          cache.fetcher().warmupRequests.increment();
+          store(fetch, target -> download(fetch, target));
+          cache.fetcher().warmupBytes.add(fetch.bytes());
+        }
+      } catch (RuntimeException e) {
+        error = Futures.errorOf(e);
+      } finally {
+        finish(fetch, error); // A reader that waits for omitted pages then fetches them itself.
+      }
+    }
+    if (error != null) {
+      throw error;
+    }
+    return hasRoom;
   }
 
   /// Stores the content of an object that has just been created.
@@ -357,6 +482,11 @@ final class CachedObject extends RemoteMemory {
       return;
     }
     cache.reserve(entry, fetch.bytes());
+    store(fetch, source);
+  }
+
+  /// Writes the pages of a fetch, whose bytes are reserved.
+  private void store(Fetch fetch, Consumer<MemorySegment> source) {
     boolean isStored = false;
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment pages = arena.allocate(fetch.bytes());
@@ -537,9 +667,18 @@ final class CachedObject extends RemoteMemory {
 
   /// Frees unmarked pages until they amount to `wantedBytes`, and returns how many bytes they had.
   long evict(long wantedBytes) {
+    return evict(wantedBytes, page -> isUnpinned(page) && !has(page, USED));
+  }
+
+  /// Like [#evict(long)], for the pages with less than `heat` that no read has pinned.
+  long evictColder(long wantedBytes, int heat) {
+    return evict(wantedBytes, page -> isUnpinned(page) && heatOf(page) < heat);
+  }
+
+  private long evict(long wantedBytes, IntPredicate isEvictable) {
     long freed = 0;
     while (freed < wantedBytes) {
-      Fetch run = claimUnmarked(wantedBytes - freed);
+      Fetch run = claimEvictable(wantedBytes - freed, isEvictable);
       if (run == null || !free(run)) {
         break;
       }
@@ -548,26 +687,26 @@ final class CachedObject extends RemoteMemory {
     return freed;
   }
 
-  /// Makes the next unmarked pages absent, and keeps fetches away from them as a fetch would.
-  private synchronized @Nullable Fetch claimUnmarked(long wantedBytes) {
+  /// Makes the next evictable pages absent, and keeps fetches away from them as a fetch would.
+  private synchronized @Nullable Fetch claimEvictable(long wantedBytes, IntPredicate isEvictable) {
     for (int step = 0; step < flags.length; step++) {
       int first = (hand + step) % flags.length;
-      if (!isEvictable(first)) {
+      if (!isEvictable.test(first)) {
         continue;
       }
       int[] checksums = evictedChecksums == null ? new int[flags.length] : evictedChecksums;
       evictedChecksums = checksums;
-      evictions.incrementAndGet();
       long limit = Math.min(flags.length, first + Math.ceilDiv(wantedBytes, PAGE_BYTES));
       int end = first;
-      while (end < limit && isEvictable(end)) {
+      while (end < limit && isEvictable.test(end)) {
         end++;
       }
       int[] entries = file.readEntries(first, end);
       for (int page = first; page < end; page++) {
         checksums[page] = has(page, VALID) ? entries[page - first] : checksums[page];
-        update(page, 0, PRESENT | VALID);
+        update(page, 0, PRESENT | VALID | USED);
       }
+      evictions.incrementAndGet(); // Last, so that a borrower with the new value finds no mark.
       hand = end;
       Fetch run = new Fetch(first, end, new CompletableFuture<>());
       fetches.put(first, run);
@@ -576,8 +715,8 @@ final class CachedObject extends RemoteMemory {
     return null;
   }
 
-  private boolean isEvictable(int page) {
-    return has(page, PRESENT) && !has(page, USED | READABLE | DRAINING | HELD);
+  private boolean isUnpinned(int page) {
+    return has(page, PRESENT) && !has(page, READABLE | DRAINING | HELD);
   }
 
   /// Runs without the lock, because punching a hole can wait for the disk.

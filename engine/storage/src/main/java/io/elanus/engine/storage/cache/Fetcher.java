@@ -34,7 +34,10 @@ final class Fetcher implements AutoCloseable {
   private static final int MAX_QUEUED = 16_384;
 
   final LongAdder requests = new LongAdder();
+  final LongAdder readRequests = new LongAdder();
+  final LongAdder warmupRequests = new LongAdder();
   final LongAdder fetchedBytes = new LongAdder();
+  final LongAdder warmupBytes = new LongAdder();
   final LongAdder misses = new LongAdder();
   final LongAdder failures = new LongAdder();
 

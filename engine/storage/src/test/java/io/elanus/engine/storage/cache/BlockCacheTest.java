@@ -13,6 +13,7 @@ import io.elanus.base.loop.WorkPool;
 import io.elanus.base.memory.BlockChecksums;
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.time.Clock;
+import io.elanus.base.time.Deadline;
 import io.elanus.base.time.Timers;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.storage.object.MemoryObjectStore;
@@ -31,7 +32,10 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -186,6 +190,147 @@ class BlockCacheTest {
   private void advance(BlockCache cache, Duration duration) {
     manual.advance(duration);
     cache.maintain();
+  }
+
+  private PagedMemory map(CacheSession session, String key) {
+    return PagedMemory.of(session.mapLazily(key, SIZE, Arena.global(), closers::add));
+  }
+
+  /// Returns the heat of an object of which the pages `[first, end)` are cached.
+  private static byte[] heat(int first, int end, int heat) {
+    byte[] pages = new byte[Math.ceilDiv(SIZE, 4096)];
+    Arrays.fill(pages, CachedObject.ABSENT);
+    Arrays.fill(pages, first, end, (byte) heat);
+    return pages;
+  }
+
+  private static byte[] heatOf(CacheSession session, String key) {
+    return Objects.requireNonNull(session.heat().get(key));
+  }
+
+  private static void borrow(PagedMemory memory, int... pages) {
+    long _ = memory.borrowRows(pages, pages.length, 4096);
+  }
+
+  @Test
+  void heatGrowsWithRepeatedReadsAndFades() {
+    BlockCache cache = open(0);
+    CacheSession session = session(cache, "v1");
+    PagedMemory memory = map(session, "s/1/a");
+    borrow(memory, 100, 102, 200);
+    for (int i = 0; i < 3; i++) {
+      advance(cache, Duration.ofSeconds(30));
+      borrow(memory, 200);
+    }
+
+    byte[] heat = heatOf(session, "s/1/a");
+    assertThat(heat[200]).isGreaterThan(heat[100]);
+    assertThat(heat[100]).isPositive();
+    assertThat(heat[101]).as("fetched, but never read").isZero();
+    assertThat(heat[103]).isEqualTo(CachedObject.ABSENT);
+
+    IntStream.range(0, 20).forEach(_ -> advance(cache, Duration.ofSeconds(30)));
+    assertThat(heatOf(session, "s/1/a")[200]).isZero();
+  }
+
+  @Test
+  void warmupFetchesWhatAnotherCacheHasAndIsCountedApart() {
+    CacheSession old = session(open(0), "v1");
+    borrow(map(old, "s/1/a"), 3, 5, 400, 1024);
+    BlockCache cache = open(0);
+    CacheSession session = session(cache, "v1");
+    PagedMemory memory = map(session, "s/1/a");
+
+    assertThat(session.warm(old.heat(), Deadline.NONE).join()).isTrue();
+    assertThat(session.heat()).containsOnlyKeys("s/1/a");
+    assertThat(heatOf(session, "s/1/a")).isEqualTo(heatOf(old, "s/1/a"));
+
+    memory.loadRows(new int[] {3, 5, 400}, 3, 4096);
+    assertHasContent(memory, 400 * 4096, 4096);
+    assertThat(cache.stats().misses()).isZero();
+    assertThat(cache.stats().warmupRequests()).isEqualTo(cache.stats().requests());
+    assertThat(cache.stats().warmupBytes()).isEqualTo(5 * 4096);
+  }
+
+  @Test
+  @NeedsHolePunching
+  void warmupOfASmallCacheEvictsOnlyColderPages() {
+    put("s/2/a", 2);
+    BlockCache cache = open(MIB);
+    CacheSession own = session(cache, "v1");
+    CacheSession moved = session(cache, "v1");
+    PagedMemory served = map(own, "s/1/a");
+    PagedMemory arriving = map(moved, "s/2/a");
+    own.warm(Map.of("s/1/a", heat(0, 100, 0)), Deadline.NONE).join();
+    own.warm(Map.of("s/1/a", heat(100, 200, 5)), Deadline.NONE).join();
+    byte[] wanted = heat(0, 900, 0);
+    Arrays.fill(wanted, 900, 1000, (byte) 3);
+
+    assertThat(moved.warm(Map.of("s/2/a", wanted), Deadline.NONE).join()).isTrue();
+    advance(cache, Duration.ofSeconds(1));
+
+    assertThat(served.needsFetch(100 * 4096, 100 * 4096)).isFalse();
+    assertThat(arriving.needsFetch(900 * 4096, 100 * 4096)).isFalse();
+    assertThat(served.needsFetch(0, 100 * 4096)).isTrue();
+    assertThat(cache.stats().sizeBytes()).isLessThan(MIB);
+
+    moved.warm(Map.of("s/2/a", heat(0, 1000, 5)), Deadline.NONE).join();
+    assertThat(served.needsFetch(100 * 4096, 100 * 4096)).isFalse();
+  }
+
+  @Test
+  void warmupStartsFewRequestsHottestFirstAndNoneAfterItsDeadline() {
+    BlockCache cache = open(0);
+    CacheSession session = session(cache, "v1");
+    PagedMemory memory = map(session, "s/1/a");
+    byte[] wanted = heat(0, 0, 0);
+    int cold = 50 - CacheWarmer.MAX_REQUESTS;
+    IntStream.range(0, 50).forEach(i -> wanted[20 * i] = (byte) (i < cold ? 1 : 2));
+    outage = new CompletableFuture<>();
+
+    CompletableFuture<Boolean> warmup =
+        session.warm(
+            Map.of("s/1/a", wanted), Deadline.after(manual.clock(), Duration.ofSeconds(1)));
+    manual.advance(Duration.ofSeconds(2));
+    outage.complete(true);
+
+    assertThat(warmup.join()).isFalse();
+    assertThat(IntStream.range(0, 50).filter(i -> memory.needsFetch(20L * i * 4096, 1)))
+        .containsExactlyElementsOf(IntStream.range(0, cold).boxed().toList());
+  }
+
+  @Test
+  void warmupEndsWhenItsObjectIsClosed() {
+    BlockCache cache = open(0);
+    CacheSession session = session(cache, "v1");
+    map(session, "s/1/a");
+    byte[] wanted = heat(0, 0, 0);
+    IntStream.range(0, 50).forEach(i -> wanted[20 * i] = 1);
+    outage = new CompletableFuture<>();
+
+    CompletableFuture<Boolean> warmup = session.warm(Map.of("s/1/a", wanted), Deadline.NONE);
+    closeObjects();
+    outage.complete(true);
+
+    assertThat(warmup.join()).isTrue();
+    assertThat(cache.stats().requests()).isLessThanOrEqualTo(CacheWarmer.MAX_REQUESTS);
+    assertThat(readAll(map(cache, "s/1/a"))).isEqualTo(content);
+  }
+
+  @Test
+  void failedWarmupLeavesItsPagesToReaders() {
+    BlockCache cache = open(0);
+    CacheSession session = session(cache, "v1");
+    PagedMemory memory = map(session, "s/1/a");
+    long size = cache.stats().sizeBytes();
+    outage = CompletableFuture.failedFuture(DbException.of(ErrorCode.IO_FAILED));
+
+    assertThatThrownBy(session.warm(Map.of("s/1/a", heat(0, 1000, 1)), Deadline.NONE)::join)
+        .hasCauseInstanceOf(DbException.class);
+    assertThat(cache.stats().sizeBytes()).isEqualTo(size);
+
+    outage = CompletableFuture.completedFuture(true);
+    assertThat(readAll(memory)).isEqualTo(content);
   }
 
   @Test
