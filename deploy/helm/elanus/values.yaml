@@ -40,7 +40,7 @@ secrets:
 drain:
   # How long a stopping proxy keeps serving, while Kubernetes removes it from the Service.
   delaySeconds: 5
-  # The bound on the whole drain. The pods' grace period is 15 seconds longer.
+  # The bound on the whole drain. The pods' grace period is 15 seconds longer. Other nodes warm their caches in its first half.
   timeoutSeconds: 60
 
 # The memory budget is twice the heap, so this gives it 80 % of a container's memory limit.

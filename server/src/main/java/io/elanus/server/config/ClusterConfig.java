@@ -58,7 +58,8 @@ public record ClusterConfig(
             unit = "s",
             doc =
                 "Maximum time that a cluster process spends after SIGTERM on finishing requests and"
-                    + " handing over its channels, segments and leadership.")
+                    + " handing over its channels, segments and leadership. Other QueryNodes may use"
+                    + " the first half of it to warm their caches.")
         Duration gracefulStopTimeout,
     // Lets a test act as a later release. A server without it refuses the data afterwards.
     @Key(value = "elanus.test.unreleasedClusterVersion", defaultValue = "false", doc = Key.INTERNAL)

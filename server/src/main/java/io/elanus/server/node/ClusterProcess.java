@@ -5,6 +5,7 @@ import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
@@ -144,6 +145,9 @@ public final class ClusterProcess implements AutoCloseable {
   private @Nullable ProxyCacheService proxyCaches;
   private volatile @Nullable CoordinatorCandidate candidate;
   private volatile Supplier<List<String>> failingDisks = List::of;
+
+  /// The end of the time that a drain leaves to the warm-up of other nodes, or null before a drain.
+  private volatile @Nullable Deadline warmupDeadline;
 
   /// The latest candidate that has read the members, even if `candidate` has replaced it.
   private volatile @Nullable CoordinatorCandidate campaigned;
@@ -326,7 +330,10 @@ public final class ClusterProcess implements AutoCloseable {
     ObjectStore segments = roles.contains(Role.QUERY_NODE) ? cachedObjects() : storage.objects();
     SegmentLoader loader = settings.segmentLoader(segments, host.memory(), metrics);
     if (roles.contains(Role.QUERY_NODE)) {
-      QueryNode node = register(new QueryNode(loader, threads, pool, filters, windows, metrics));
+      var peers = members.registry(Role.QUERY_NODE, QueryNodeService.class);
+      var cluster = new QueryNode.Cluster(peers, () -> isUrgent(peers.isStopping(id())));
+      QueryNode node =
+          register(new QueryNode(loader, threads, pool, filters, windows, metrics, cluster));
       serve(QueryNodeService.class, node);
       queryNode = node;
     }
@@ -360,6 +367,13 @@ public final class ClusterProcess implements AutoCloseable {
     serve(DelegatorService.class, delegators);
     streamingNode = streaming;
     shardDelegators = delegators;
+  }
+
+  /// Returns whether this node's segments must move without a warm-up. A node that is stopping
+  /// without a drain has withdrawn from service, and may be failing its reads.
+  private boolean isUrgent(boolean isStopping) {
+    Deadline deadline = warmupDeadline;
+    return deadline == null ? isStopping : deadline.hasPassed(host.threads().clock());
   }
 
   private StreamingNode createStreamingNode(GrowingRowStore rows) {
@@ -605,7 +619,9 @@ public final class ClusterProcess implements AutoCloseable {
     return drain(newDrain(timeout));
   }
 
+  /// Begins a drain, whose second half is reserved for the handover.
   Drain newDrain(Duration timeout) {
+    warmupDeadline = Deadline.after(host.threads().clock(), timeout.dividedBy(2));
     return new Drain(host.threads(), waits, timeout);
   }
 

@@ -115,7 +115,7 @@ final class ClusterProcessTest {
             });
   }
 
-  private CompletableFuture<?> listSegments(ClusterProcess process) {
+  private CompletableFuture<QueryNodeService.HeldSegments> listSegments(ClusterProcess process) {
     Object service = requireNonNull(process.services().get(QueryNodeService.class));
     return ((QueryNodeService) service)
         .segments(
@@ -203,6 +203,32 @@ final class ClusterProcessTest {
 
     assertThat(drained).isCompleted();
     assertThat(threads.await(meta.get("coord/leader"))).isEmpty();
+  }
+
+  @Test
+  void leavesHalfOfItsDrainToTheWarmupOfOtherNodes() {
+    ClusterProcess process = process(meta, Role.QUERY_NODE);
+    threads.await(process.start("here"));
+    assertThat(threads.await(listSegments(process)).urgent()).isFalse();
+
+    process.drain(Duration.ofMinutes(1));
+    threads.advance(Duration.ofSeconds(29));
+    assertThat(threads.await(listSegments(process)).urgent()).isFalse();
+
+    threads.advance(Duration.ofSeconds(2));
+    assertThat(threads.await(listSegments(process)).urgent()).isTrue();
+  }
+
+  /// The failure detector marks the session of a sick QueryNode in this way.
+  @Test
+  void nodeThatStopsWithoutADrainDoesNotWaitForWarmups() {
+    ClusterProcess process = process(meta, Role.QUERY_NODE);
+    threads.await(process.start("here"));
+
+    threads.await(process.markStopping());
+    threads.pump();
+
+    assertThat(threads.await(listSegments(process)).urgent()).isTrue();
   }
 
   @Test

@@ -61,7 +61,18 @@ final class FakeQueryNode implements QueryNodeService {
                             /* state= */ null,
                             List.of(),
                             /* suspect= */ false))
-                .toList()));
+                .toList(),
+            /* urgent= */ false));
+  }
+
+  @Override
+  public CompletableFuture<WarmupProgress> warm(CallContext context, WarmSegment request) {
+    return CompletableFuture.completedFuture(new WarmupProgress(/* finished= */ true));
+  }
+
+  @Override
+  public CompletableFuture<CachedPages> cachedPages(CallContext context, ListCachedPages request) {
+    return CompletableFuture.completedFuture(new CachedPages(List.of()));
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.elanus.wire.service;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.reduce.Reduction;
@@ -29,6 +30,16 @@ public interface QueryNodeService {
   ///   object, if a file is missing, corrupt or too new, or with `MEMORY_LIMIT_EXCEEDED` if
   ///   unmapped data does not fit.
   CompletableFuture<SegmentLoaded> load(CallContext context, LoadSegment request);
+
+  /// Fetches the pages of a loaded segment that another node has in its block cache, hottest first,
+  /// as far as that evicts only colder ones. One call starts requests for at most two seconds, so
+  /// the caller repeats it for as long as it can wait.
+  ///
+  /// @return fails if the other node or the object store does. The segment stays readable.
+  CompletableFuture<WarmupProgress> warm(CallContext context, WarmSegment request);
+
+  /// Describes what the block cache has of a segment, which is nothing if that is not loaded.
+  CompletableFuture<CachedPages> cachedPages(CallContext context, ListCachedPages request);
 
   /// Unloads segments. Idempotent. Fails with `SERVICE_UNAVAILABLE` if a coordinator with a higher
   /// epoch has listed the node's [#segments], because that one may rely on them.
@@ -70,6 +81,25 @@ public interface QueryNodeService {
   /// The number of `rows` and the `memoryBytes` of the newly loaded `segment`.
   record SegmentLoaded(SegmentId segment, long rows, long memoryBytes) {}
 
+  /// Requests that the pages of `segment` be fetched that the node `source` has cached.
+  record WarmSegment(SegmentId segment, NodeId source) {}
+
+  /// The outcome of a [#warm] call.
+  ///
+  /// @param finished false if another call would fetch more
+  record WarmupProgress(boolean finished) {}
+
+  /// Requests the cached pages of `segment`.
+  record ListCachedPages(SegmentId segment) {}
+
+  /// The cached pages of a segment's data and index `files`.
+  record CachedPages(List<CachedFile> files) {}
+
+  /// The cached pages of the object `key`.
+  ///
+  /// @param heat for each page of 4 KiB, from 0 to 7 by its recent use, or -1 if it is not cached
+  record CachedFile(String key, byte[] heat) {}
+
   /// Requests that `segments` be unloaded; unknown ids are ignored.
   ///
   /// @param epoch orders coordinators by their start
@@ -103,7 +133,10 @@ public interface QueryNodeService {
   record SegmentState(List<String> indexPaths, List<Long> deltas, long rows, long memoryBytes) {}
 
   /// All `segments` that are loaded on a node.
-  record HeldSegments(List<HeldSegment> segments) {}
+  ///
+  /// @param urgent whether the node is stopping and cannot wait until others have [warmed][#warm]
+  ///   their caches
+  record HeldSegments(List<HeldSegment> segments, boolean urgent) {}
 
   /// A batch of deletes forwarded from the WAL.
   ///

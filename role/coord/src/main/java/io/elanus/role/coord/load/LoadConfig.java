@@ -12,7 +12,8 @@ public record LoadConfig(
             defaultValue = "2m",
             doc =
                 "Timeout for loading one segment, or each GB of a larger one, after which the load"
-                    + " is retried.")
+                    + " is retried. A move outside a drain waits half as long for the new node to warm"
+                    + " its cache.")
         Duration segmentTimeout,
     @Key(
             value = "queryCoord.channelTaskTimeout",

@@ -33,6 +33,9 @@ final class LoadContext {
   /// The number of concurrent segment loads on one QueryNode.
   private static final int LOADS_PER_NODE = 8;
 
+  /// The number of concurrent warm-up calls to one QueryNode, which orders their pages by heat.
+  static final int WARMUPS_PER_NODE = 32;
+
   final DataLoop loop;
   final CatalogView catalog;
   final DataCoord dataCoord;
@@ -47,6 +50,7 @@ final class LoadContext {
   final LoadConfig config;
   final LoadSlots slots;
   final LoadSlots followerSlots;
+  final LoadSlots warmupSlots;
   final Coalescer<ShardLoad> steps;
   final NodeTopology topology;
   final SegmentInventory inventory;
@@ -85,6 +89,7 @@ final class LoadContext {
     this.penalties = new NodePenalties(loop::nanoTime);
     this.slots = new LoadSlots(LOADS_PER_NODE, ShardLoad::onSlotReleased);
     this.followerSlots = new LoadSlots(FollowerStart.PER_NODE, ShardLoad::stepNow);
+    this.warmupSlots = new LoadSlots(WARMUPS_PER_NODE, ShardLoad::onSlotReleased);
     this.steps = new Coalescer<>(loop, ShardLoad::segmentCount, ShardLoad::stepNow);
     this.topology = new NodeTopology(this);
     this.inventory = new SegmentInventory(this);
@@ -110,6 +115,11 @@ final class LoadContext {
   /// Returns whether QueryNodes can run delegators.
   boolean supportsFollowers() {
     return delegators.isRemote();
+  }
+
+  /// Returns whether QueryNodes read segments through a cache, which a move has to warm.
+  boolean hasBlockCaches() {
+    return queryNodes.isRemote();
   }
 
   long nextVersion() {

@@ -7,8 +7,8 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/// Limits the number of concurrent segment loads, or follower starts, on each QueryNode. Waiting
-/// shards take turns by database, and then by collection.
+/// Limits the number of concurrent segment loads, warm-ups or follower starts on each QueryNode.
+/// Waiting shards take turns by database, and then by collection.
 ///
 /// Confined to the coordinator's data loop.
 final class LoadSlots {

@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
 
 /// Moves segments between the nodes of a replica, to even out their scores or on request.
 ///
-/// A move only changes the [ReplicaPlacement]. The shard then loads the new copy, switches its
-/// query view, and releases the old copy, in that order (rule R-23).
+/// A move only changes the [ReplicaPlacement]. The shard then loads and warms the new copy,
+/// switches its query view, and releases the old copy, in that order (rule R-23).
 ///
 /// Confined to the coordinator's data loop.
 final class SegmentBalancer {

@@ -4,6 +4,7 @@ import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.loop.RetryPolicy;
 import io.elanus.wire.service.QueryNodeService.HeldSegment;
+import io.elanus.wire.service.QueryNodeService.HeldSegments;
 import io.elanus.wire.service.QueryNodeService.ListHeldSegments;
 import io.elanus.wire.service.QueryNodeService.SegmentState;
 import java.time.Duration;
@@ -43,6 +44,7 @@ final class SegmentInventory {
     final long seenNanos;
     List<SegmentId> segments = List.of();
     boolean isListing;
+    boolean isUrgent;
 
     /// The states from the survey, of the copies that have not been loaded or released since.
     final Map<SegmentId, SegmentState> states = new HashMap<>();
@@ -100,7 +102,7 @@ final class SegmentInventory {
         (held, error) -> {
           if (error == null) {
             onListed(id, held);
-            recordStates(id, held);
+            recordStates(id, held.segments());
           }
           onSurveyed(id);
         });
@@ -151,6 +153,12 @@ final class SegmentInventory {
     return holders.getOrDefault(segment, List.of());
   }
 
+  /// Returns whether a stopping node has reported that it cannot wait for warm-ups.
+  boolean isUrgent(NodeId id) {
+    Node node = nodes.get(id);
+    return node != null && node.isUrgent;
+  }
+
   /// Forgets a copy that is about to be released.
   void forget(SegmentId segment, NodeId node) {
     takeState(segment, node);
@@ -184,22 +192,25 @@ final class SegmentInventory {
           if (error == null) {
             onListed(id, held);
             node.states.clear(); // Copies that are still unclaimed may be released as strays.
-            findStrays.accept(held);
+            findStrays.accept(held.segments());
           }
         });
   }
 
-  private CompletableFuture<List<HeldSegment>> list(
-      NodeId id, Duration timeout, boolean withState) {
+  private CompletableFuture<HeldSegments> list(NodeId id, Duration timeout, boolean withState) {
     ListHeldSegments request = new ListHeldSegments(context.epoch, withState);
     return context.loop.rpc(
         "segments of node " + id,
         timeout,
-        call ->
-            context.queryNodes.node(id).segments(call, request).thenApply(held -> held.segments()));
+        call -> context.queryNodes.node(id).segments(call, request));
   }
 
-  private void onListed(NodeId id, List<HeldSegment> held) {
+  private void onListed(NodeId id, HeldSegments listing) {
+    Node node = nodes.get(id);
+    if (node != null) {
+      node.isUrgent |= listing.urgent();
+    }
+    List<HeldSegment> held = listing.segments();
     record(id, held.stream().map(HeldSegment::id).toList());
     held.stream()
         .filter(HeldSegment::suspect)

@@ -115,6 +115,12 @@ final class SegmentLoadScheduler {
     return 2 * (failures - tolerated) + (loadContext.penalties.isAvoided(node) ? 1 : 0);
   }
 
+  /// Returns whether the last attempt to load or update a copy has failed.
+  boolean hasFailed(SegmentId segment, NodeId node) {
+    LoadFailure failure = distribution.failures.get(new CopyId(segment, node));
+    return failure != null && failure.count() > 0;
+  }
+
   /// Records a copy as loaded if its node's survey shows that a load would change nothing. Like the
   /// response to a load, this covers only the delta logs; delegators replay later deletes.
   private boolean tryAdopt(SegmentRecord record, CopyId copy) {

@@ -25,8 +25,8 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// Reconciles one shard with its load. Each [#step] lets every [ShardReplica] plan its segments,
-/// loads them through the [SegmentLoadScheduler], lets the replicas update their delegators, and
-/// releases the copies that none of them needs.
+/// loads them through the [SegmentLoadScheduler], warms them through the [WarmupScheduler], lets
+/// the replicas update their delegators, and releases the copies that none of them needs.
 ///
 /// A *copy* is a sealed segment loaded on one QueryNode.
 ///
@@ -42,6 +42,7 @@ final class ShardLoad {
   private final CollectionLoad load;
   private final VChannel vchannel;
   private final SegmentLoadScheduler loader;
+  private final WarmupScheduler warmups;
   private final List<ShardReplica> replicas = new ArrayList<>();
 
   /// The partitions that all wanted replicas have served at some point.
@@ -58,6 +59,7 @@ final class ShardLoad {
     this.load = load;
     this.vchannel = vchannel;
     this.loader = new SegmentLoadScheduler(context, load.id(), this);
+    this.warmups = new WarmupScheduler(context, load.id(), this);
   }
 
   void addReplica(ReplicaPlacement placement) {
@@ -121,6 +123,10 @@ final class ShardLoad {
 
   SegmentLoadScheduler loader() {
     return loader;
+  }
+
+  WarmupScheduler warmups() {
+    return warmups;
   }
 
   /// Returns why a replica cannot be watched or its view cannot be updated, or null.
@@ -331,10 +337,11 @@ final class ShardLoad {
     return stored().records().size();
   }
 
-  /// Starts the segment loads that the last step had no slots for.
+  /// Starts the segment loads and warm-ups that the last step had no slots for.
   void onSlotReleased() {
     if (!stopped && !load.isReleasing()) {
       loader.startQueuedLoads();
+      warmups.startQueued();
     }
   }
 
@@ -361,7 +368,14 @@ final class ShardLoad {
     }
     List<TargetCopy> copies = new ArrayList<>();
     replicas.forEach(replica -> replica.plan(copies));
+    if (context.hasBlockCaches()) {
+      Set<WarmupScheduler.Warmup> wanted = new TreeSet<>();
+      replicas.forEach(replica -> wanted.addAll(replica.planWarmups()));
+      warmups.setWanted(wanted);
+      replicas.forEach(replica -> replica.addInterimCopies(copies));
+    }
     loader.ensureLoaded(copies);
+    warmups.start();
     replicas.forEach(replica -> replica.reconcile(owner));
     if (load.isClosed() && replicas.stream().allMatch(ShardReplica::isIdle)) {
       replicas.getFirst().tryWatch(owner);

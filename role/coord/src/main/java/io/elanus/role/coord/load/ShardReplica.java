@@ -13,6 +13,7 @@ import io.elanus.role.coord.context.Invariants;
 import io.elanus.role.coord.load.DelegatorSession.State;
 import io.elanus.role.coord.load.QueryViewPlanner.Target;
 import io.elanus.role.coord.load.SegmentLoadScheduler.TargetCopy;
+import io.elanus.role.coord.load.WarmupScheduler.Warmup;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.wire.meta.CollectionMeta;
@@ -43,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A replica is *wanted* if it has nodes. One that is not keeps serving from the nodes that it had
 /// until a wanted replica can take over, and is then unwatched. No replica of a closed collection
-/// is wanted.
+/// is wanted. Where these actions shift reads between nodes, they wait for a [ReplicaWarmup].
 ///
 /// | phase | condition | action |
 /// | --- | --- | --- |
@@ -71,6 +72,7 @@ final class ShardReplica implements QueryViewPlanner.Availability {
   private final VChannel vchannel;
   private final ReplicaPlacement placement;
   private final FollowerStart start;
+  private final ReplicaWarmup warmup;
   final DelegatorSession session;
 
   /// The result of the last [#plan], and the ids of its segments.
@@ -95,6 +97,7 @@ final class ShardReplica implements QueryViewPlanner.Availability {
             placement.number(),
             load.mayBeServing(),
             shard::step);
+    this.warmup = new ReplicaWarmup(context, load, shard, placement, session);
   }
 
   /// Returns the last acknowledged view.
@@ -131,6 +134,7 @@ final class ShardReplica implements QueryViewPlanner.Availability {
     return isWanted()
         ? !session.isWatched()
             || !hasLeader()
+            || warmup.isPending()
             || session.mayServeOutside(wantedHost())
             || !session.viewNodes().stream().allMatch(placement.nodes()::contains)
         : !isIdle();
@@ -174,7 +178,12 @@ final class ShardReplica implements QueryViewPlanner.Availability {
         && shard.channelOwner() != null
         && !context.isBeingAltered.test(load.id())
         && !shard.awaitsImport()
-        && targetIds.stream().allMatch(this::isInPlace);
+        && targetIds.stream().allMatch(this::isInPlace)
+        && !warmup.isPending();
+  }
+
+  private Stream<ShardReplica> otherServiceableReplicas() {
+    return shard.replicas().stream().filter(other -> other != this && other.isServiceable());
   }
 
   /// Returns whether a delegator may start on `host`, or on the owner of the channel if that is
@@ -184,7 +193,7 @@ final class ShardReplica implements QueryViewPlanner.Availability {
     return host == null
         || collection == null
         || session.isInherited()
-        || shard.replicas().stream().noneMatch(other -> other != this && other.isServiceable())
+        || otherServiceableReplicas().findAny().isEmpty()
         || start.tryAcquire(host, new FairKey(collection.owner().databaseId(), load.id()));
   }
 
@@ -220,6 +229,7 @@ final class ShardReplica implements QueryViewPlanner.Availability {
 
   /// Computes and places the target segments, and adds the copies that they need to `copies`.
   void plan(List<TargetCopy> copies) {
+    warmup.reset(isIdle());
     target =
         isIdle() || load.isClosed()
             ? NO_TARGET
@@ -236,6 +246,31 @@ final class ShardReplica implements QueryViewPlanner.Availability {
       NodeId node = placement.nodeOf(record.id());
       if (node != null) {
         copies.add(copyOn(record, moveIfFailing(record, node)));
+      }
+    }
+  }
+
+  /// Returns the warm-ups that the last [#plan] needs, once all replicas have made theirs.
+  List<Warmup> planWarmups() {
+    List<ReplicaWarmup> serving =
+        otherServiceableReplicas()
+            .filter(ShardReplica::isWanted)
+            .map(other -> other.warmup)
+            .toList();
+    boolean isLeaving =
+        !serving.isEmpty()
+            && isServiceable()
+            && (!isWanted() || session.mayServeOutside(wantedHost()));
+    return warmup.plan(targetIds, serving, isLeaving);
+  }
+
+  /// Adds the copies that must serve during a warm-up but are not ready. They may lack delta logs
+  /// after the delegator has moved, or be known only from a survey.
+  void addInterimCopies(List<TargetCopy> copies) {
+    for (SegmentRecord record : target.segments()) {
+      NodeId interim = warmup.interimNodeOf(record.id());
+      if (interim != null && !shard.loader().isReady(copyOn(record, interim))) {
+        copies.add(copyOn(record, interim));
       }
     }
   }
@@ -288,11 +323,18 @@ final class ShardReplica implements QueryViewPlanner.Availability {
     return shard.loader().distribution.copiesOf(segment).keySet();
   }
 
-  /// Returns one ready copy at most. Until that on the placed node is ready, it is the one in the
-  /// view, or else any that does not belong to another replica.
+  /// Returns one ready copy at most. Until that on the placed node is ready and warm, it is the one
+  /// in the view, or else any that does not belong to another replica.
   @Override
   public SortedSet<NodeId> readyNodes(SegmentRecord record) {
     SortedSet<NodeId> ready = new TreeSet<>();
+    NodeId interim = warmup.interimNodeOf(record.id());
+    if (interim != null && !shard.loader().hasFailed(record.id(), interim)) {
+      if (shard.loader().isReady(copyOn(record, interim))) {
+        ready.add(interim);
+      }
+      return ready;
+    }
     NodeId placed = placement.nodeOf(record.id());
     if (placed != null && shard.loader().isReady(copyOn(record, placed))) {
       ready.add(placed);
@@ -326,7 +368,9 @@ final class ShardReplica implements QueryViewPlanner.Availability {
 
   /// Returns whether the last [#plan] or a possibly installed query view needs the copy.
   boolean needs(SegmentId segment, NodeId node) {
-    if (isPlacedOn(segment, node) || view().contains(segment, node)) {
+    if (isPlacedOn(segment, node)
+        || view().contains(segment, node)
+        || node.equals(warmup.interimNodeOf(segment))) {
       return true;
     }
     if (session.isWatched()) {
@@ -354,7 +398,8 @@ final class ShardReplica implements QueryViewPlanner.Availability {
       if (session.needsDiscovery()) {
         discover(owner);
       } else if (load.isClosed()
-          || (!isWanted() && (!isServiceable() || shard.isServedByWantedReplica()))) {
+          || (!isWanted()
+              && (!isServiceable() || (shard.isServedByWantedReplica() && !warmup.isPending())))) {
         if (tryUnwatch(owner, /* allReplicas= */ false)) {
           shard.notifyUsageChanged();
         }
@@ -369,7 +414,9 @@ final class ShardReplica implements QueryViewPlanner.Availability {
         shard.scheduleStep(RETRY_DELAY);
       } else if (session.isWatched()) {
         tryUpdateView();
-      } else if (isWanted()) {
+      } else if (warmup.awaitsSurvey()) {
+        context.inventory.stepAfterSurvey(shard);
+      } else if (isWanted() && !awaitsWarmupToStart()) {
         tryWatch(owner);
       }
     }
@@ -377,6 +424,13 @@ final class ShardReplica implements QueryViewPlanner.Availability {
       session.probe(DelegatorSession.PROBE_INTERVAL);
       shard.scheduleStep(DelegatorSession.PROBE_INTERVAL);
     }
+  }
+
+  /// A shard that no replica serves never waits for a warm-up.
+  private boolean awaitsWarmupToStart() {
+    return !session.isInherited()
+        && warmup.isPending()
+        && otherServiceableReplicas().findAny().isPresent();
   }
 
   private void discover(@Nullable NodeId owner) {

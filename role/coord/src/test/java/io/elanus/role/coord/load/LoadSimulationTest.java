@@ -58,7 +58,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Simulates random flushes, compactions, loads, releases, failures, changes of replicas, segment
-/// moves, the loss, draining and rejoining of nodes, and coordinator restarts.
+/// moves and their warm-ups, the loss, draining and rejoining of nodes, and coordinator restarts.
 ///
 /// After every view change, each flushed row of a served partition must be present exactly once in
 /// each replica: in its own segment, in a compaction output, or in a growing copy. Once faults
@@ -149,6 +149,8 @@ class LoadSimulationTest {
       nodesById.put(QUERY_NODE, fixture.queryNode);
       ids.subList(1, 3).forEach(id -> nodesById.put(id, fixture.addQueryNode(id.value())));
       fixture.allQueryNodes.forEach(node -> node.autoComplete = false);
+      fixture.allQueryNodes.forEach(node -> node.autoWarm = false);
+      fixture.queryNodes.isRemote = true;
       fixture.createIndex(1, VECTOR_FIELD, "HNSW");
       fixture.clusterBy(/* rows= */ 3000);
     }
@@ -164,7 +166,7 @@ class LoadSimulationTest {
     }
 
     private void applyRandomAction() {
-      switch (rng.nextInt(30)) {
+      switch (rng.nextInt(33)) {
         case 0, 1, 2 -> flush();
         case 3, 4, 5, 6, 27, 28, 29 -> finishLoad();
         case 7, 8 -> finishBuild();
@@ -202,6 +204,8 @@ class LoadSimulationTest {
                   new QueryCoordService.BalanceSegments(
                       COLLECTION_ID, ids.get(rng.nextInt(3)), List.of(), List.of()));
         }
+        case 30, 31, 32 ->
+            fixture.allQueryNodes.get(rng.nextInt(3)).answerWarmups(!Seeds.oneIn(rng, 4));
         default -> throw new AssertionError();
       }
     }
@@ -385,6 +389,7 @@ class LoadSimulationTest {
     private void settle() {
       faultsDisabled = true;
       fixture.allQueryNodes.forEach(node -> node.autoComplete = true);
+      fixture.allQueryNodes.forEach(node -> node.autoWarm = true);
       reassignReplicas();
       replicaOfNode[0] = rng.nextInt(replicas);
       publishReplicas();

@@ -27,6 +27,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// Owns and accounts for the memory of one segment's data and index files, which are mapped or
 /// resident (copied into memory).
@@ -84,6 +85,11 @@ final class LoadedFiles implements SegmentMemory {
   /// Returns the source of the segment's objects.
   ObjectReader store() {
     return store;
+  }
+
+  /// Returns the session through which the objects are read, or null without a block cache.
+  @Nullable CacheSession cacheSession() {
+    return store instanceof CacheSession session ? session : null;
   }
 
   /// Lets the first request for an index overlap with those for other objects.

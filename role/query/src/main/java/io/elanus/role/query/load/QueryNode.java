@@ -64,6 +64,7 @@ import io.elanus.wire.service.QueryNodeService.SegmentLoaded;
 import io.elanus.wire.service.QueryNodeService.SegmentRows;
 import io.elanus.wire.service.QueryNodeService.SegmentTerms;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ServiceRegistry;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -71,6 +72,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -94,7 +96,16 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
   private final FilterCache filters;
   private final QueryMetrics metrics;
   private final HitWindowCache windows;
+  private final CacheHandover handover;
+  private final @Nullable Cluster cluster;
 
+  /// What a node needs to take part in the moves of segments.
+  ///
+  /// @param peers the other QueryNodes
+  /// @param isUrgent as in [HeldSegments#urgent]; must not block
+  public record Cluster(ServiceRegistry<QueryNodeService> peers, BooleanSupplier isUrgent) {}
+
+  /// Creates a node that has no peers.
   public QueryNode(
       SegmentLoader loader,
       Threads threads,
@@ -102,7 +113,20 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       FilterCache filters,
       HitWindowCache windows,
       QueryMetrics metrics) {
+    this(loader, threads, pool, filters, windows, metrics, /* cluster= */ null);
+  }
+
+  public QueryNode(
+      SegmentLoader loader,
+      Threads threads,
+      FairPool pool,
+      FilterCache filters,
+      HitWindowCache windows,
+      QueryMetrics metrics,
+      @Nullable Cluster cluster) {
     this.segments = new SealedSegmentManager(loader, threads, metrics);
+    this.handover = new CacheHandover(segments, threads.clock());
+    this.cluster = cluster;
     this.pool = pool;
     this.filters = filters;
     this.metrics = metrics;
@@ -112,6 +136,16 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
   @Override
   public CompletableFuture<SegmentLoaded> load(CallContext context, LoadSegment request) {
     return segments.load(request);
+  }
+
+  @Override
+  public CompletableFuture<WarmupProgress> warm(CallContext context, WarmSegment request) {
+    return handover.warm(context, request, cluster == null ? null : cluster.peers());
+  }
+
+  @Override
+  public CompletableFuture<CachedPages> cachedPages(CallContext context, ListCachedPages request) {
+    return handover.list(request);
   }
 
   @Override
@@ -126,7 +160,8 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
 
   @Override
   public CompletableFuture<HeldSegments> segments(CallContext context, ListHeldSegments request) {
-    return CompletableFuture.completedFuture(new HeldSegments(segments.list(request)));
+    boolean isUrgent = cluster != null && cluster.isUrgent().getAsBoolean();
+    return CompletableFuture.completedFuture(new HeldSegments(segments.list(request), isUrgent));
   }
 
   /// Releases the segments that cannot match the filter and returns the rest.

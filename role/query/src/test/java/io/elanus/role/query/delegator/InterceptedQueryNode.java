@@ -82,6 +82,16 @@ final class InterceptedQueryNode implements QueryNodeService {
   }
 
   @Override
+  public CompletableFuture<WarmupProgress> warm(CallContext context, WarmSegment request) {
+    return node.warm(context, request);
+  }
+
+  @Override
+  public CompletableFuture<CachedPages> cachedPages(CallContext context, ListCachedPages request) {
+    return node.cachedPages(context, request);
+  }
+
+  @Override
   public CompletableFuture<Done> release(CallContext context, ReleaseSegments request) {
     return intercept("release", () -> node.release(context, request));
   }

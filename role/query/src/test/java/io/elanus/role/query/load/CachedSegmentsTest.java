@@ -13,15 +13,18 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.FairPool;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.format.HashedKeys;
+import io.elanus.engine.segment.search.HitWindowCache;
 import io.elanus.engine.storage.cache.BlockCache;
 import io.elanus.engine.storage.cache.BlockCacheConfig;
 import io.elanus.engine.storage.cache.CachedObjectStore;
@@ -34,8 +37,13 @@ import io.elanus.role.query.search.SegmentTarget;
 import io.elanus.testkit.NeedsHolePunching;
 import io.elanus.wire.meta.LoadModes;
 import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
+import io.elanus.wire.service.QueryNodeService.ReadSnapshot;
+import io.elanus.wire.service.QueryNodeService.SearchSegments;
+import io.elanus.wire.service.QueryNodeService.WarmSegment;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ServiceRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -93,6 +101,10 @@ class CachedSegmentsTest {
     if (cache != null) {
       cache.close();
     }
+    return open(maxBytes);
+  }
+
+  private SegmentLoader open(long maxBytes) {
     ObjectStore remote =
         (ObjectStore)
             Proxy.newProxyInstance(
@@ -181,6 +193,68 @@ class CachedSegmentsTest {
         .forEach(CompletableFuture::join);
 
     loaded.segment().release();
+  }
+
+  /// Starts a node with a cache of its own, and loads a segment on it.
+  private QueryNode startNode(LoadSegment request, Map<NodeId, QueryNode> nodes) {
+    ServiceRegistry<QueryNodeService> peers =
+        new ServiceRegistry<>() {
+          @Override
+          public List<NodeId> nodes() {
+            return List.copyOf(nodes.keySet());
+          }
+
+          @Override
+          public QueryNodeService node(NodeId id) {
+            return Objects.requireNonNull(nodes.get(id));
+          }
+        };
+    QueryNode node =
+        new QueryNode(
+            open(/* maxBytes= */ 0),
+            threads,
+            new FairPool(threads, "read", /* size= */ 2, /* queueBound= */ 100),
+            new FilterCache(fixture.budget.requestCache()),
+            HitWindowCache.of(fixture.budget),
+            new QueryMetrics(new SimpleMeterRegistry()),
+            new QueryNode.Cluster(peers, () -> false));
+    node.load(QueryNodeFixture.CONTEXT, request).join();
+    return node;
+  }
+
+  private static void search(QueryNode node) {
+    var snapshot =
+        new ReadSnapshot(new HybridTs(9), HybridTs.ZERO, QueryNodeFixture.schema(), /* ttlMs= */ 0);
+    var search =
+        QueryNodeFixture.searchOf(
+            VECTOR_FIELD_A, 77, Map.of(), ReadRequest.Search.InternalOptions.DEFAULT);
+    var request = new SearchSegments(List.of(QueryNodeFixture.SEGMENT), snapshot, search);
+    assertThat(node.search(QueryNodeFixture.CONTEXT, request).join().keys().keyAt(0))
+        .isEqualTo(77L);
+  }
+
+  @Test
+  void nodeThatWasWarmedByAnotherSearchesWithoutTheStore() {
+    // Only files above 1 MiB are left to the first read.
+    fixture.rows = 140_000;
+    LoadSegment request = write(BuildParams.flat());
+    NodeId source = new NodeId(1);
+    try (QueryNode old = startNode(request, Map.of());
+        BlockCache oldCache = cache();
+        QueryNode moved = startNode(request, Map.of(source, old))) {
+      search(old);
+      assertThat(oldCache.stats().readRequests()).isPositive();
+
+      var warmup = new WarmSegment(QueryNodeFixture.SEGMENT, source);
+      while (!moved.warm(QueryNodeFixture.CONTEXT, warmup).join().finished()) {
+        assertThat(cache().stats().failures()).isZero();
+      }
+      isDown = true;
+
+      search(moved);
+      assertThat(cache().stats().readRequests()).isZero();
+      assertThat(cache().stats().warmupRequests()).isPositive();
+    }
   }
 
   @Test

@@ -88,6 +88,9 @@ final class QueryNodeFixture {
   /// The parameters with which [#writeSegment] builds the vector indexes.
   BuildParams params = BuildParams.hnsw(/* m= */ 8, /* efConstruction= */ 60);
 
+  /// The size of the segment that [#writeSegment] writes.
+  int rows = ROWS;
+
   /// Creates a node that has `memoryLimitBytes` for data that is not memory-mapped.
   QueryNodeFixture(long memoryLimitBytes) {
     this(memoryLimitBytes, Integer.MAX_VALUE);
@@ -126,13 +129,13 @@ final class QueryNodeFixture {
         "c", "", /* dynamicFieldEnabled= */ false, 1, List.of(key, ascending, descending));
   }
 
-  /// Writes the segment and its indexes. For each key below `ROWS`, the vector in [#VECTOR_FIELD_A]
+  /// Writes the segment and its indexes. For each key below `rows`, the vector in [#VECTOR_FIELD_A]
   /// is `(key, 0)` and the one in [#VECTOR_FIELD_B] is `(ROWS - key, 0)`.
   SegmentMeta writeSegment() {
-    ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, ROWS);
-    ColumnBuilder ascending = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, ROWS);
-    ColumnBuilder descending = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, ROWS);
-    for (int i = 0; i < ROWS; i++) {
+    ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, rows);
+    ColumnBuilder ascending = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, rows);
+    ColumnBuilder descending = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, rows);
+    for (int i = 0; i < rows; i++) {
       keys.addInteger(i);
       ascending.addFloatVector(new float[] {i, 0}, 0);
       descending.addFloatVector(new float[] {ROWS - i, 0}, 0);
@@ -142,7 +145,7 @@ final class QueryNodeFixture {
     columns.put(VECTOR_FIELD_A, ascending.build());
     columns.put(VECTOR_FIELD_B, descending.build());
     SegmentWriter writer = new SegmentWriter(store, PATH, schema());
-    writer.add(new ColumnBatch(ROWS, columns), new HybridTs(5));
+    writer.add(new ColumnBatch(rows, columns), new HybridTs(5));
     SegmentStats written = writer.finish();
     build(columns, INDEX_A);
     build(columns, INDEX_B);
