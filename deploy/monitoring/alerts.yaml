@@ -68,7 +68,10 @@ groups:
         annotations:
           summary: "A DDL operation of {{ $labels.job }} keeps failing. The Broadcasts view of the console has its error."
       - alert: ElanusFlushFailing
-        expr: rate(elanus_streamingnode_flush_retry_total[5m]) > 0 or max without (channel_name) (elanus_wal_backlog_objects) > 4096
+        expr: >-
+          rate(elanus_streamingnode_flush_retry_total[5m]) > 0
+          or max without (channel_name) (elanus_wal_backlog_objects) > 4096
+          or max without (channel_name) (elanus_wal_backlog_bytes) > 4e9
         for: 10m
         labels: {severity: critical}
         annotations:

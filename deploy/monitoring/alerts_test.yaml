@@ -123,6 +123,8 @@ tests:
     input_series:
       - {series: 'elanus_streamingnode_flush_retry_total{instance="a"}', values: 0x10 1+1x20}
       - {series: 'elanus_wal_backlog_objects{instance="b",channel_name="dml_0"}', values: 1000x10 5000x20}
+      - {series: 'elanus_wal_backlog_bytes{instance="c",channel_name="dml_1"}', values: 2e9x10 5e9x20}
+      - {series: 'elanus_wal_backlog_bytes{instance="d",channel_name="dml_2"}', values: 2e9x30}
     alert_rule_test:
       - {alertname: ElanusFlushFailing, eval_time: 10m, exp_alerts: []}
       - alertname: ElanusFlushFailing
@@ -132,6 +134,8 @@ tests:
             exp_annotations: {summary: "a cannot flush segments, so its WAL grows."}
           - exp_labels: {severity: critical, instance: b}
             exp_annotations: {summary: "b cannot flush segments, so its WAL grows."}
+          - exp_labels: {severity: critical, instance: c}
+            exp_annotations: {summary: "c cannot flush segments, so its WAL grows."}
   - interval: 1m
     input_series:
       - {series: 'elanus_scrub_damaged_files{job="elanus"}', values: 0x10 1x5}

@@ -65,8 +65,8 @@ final class OwnedChannel {
 
   private OwnedChannel(ChannelDeps node, RecoveryStore store, WalLog log, Recovered recovered) {
     this.threads = node.threads();
-    this.horizon = new ReplayHorizon(log);
     ChannelState state = recovered.state();
+    this.horizon = new ReplayHorizon(log, state.position());
     this.log = log;
     this.window = recovered.window();
     this.lastTick = state.lastTick();
@@ -155,7 +155,7 @@ final class OwnedChannel {
       ChannelState state = LogReplay.run(stored.state(), log, window::apply);
       OwnedChannel channel =
           new OwnedChannel(node, store, log, new Recovered(stored, state, window));
-      channel.flusher.start();
+      channel.flusher.start(channel::onHorizonAdvanced);
       LOG.atInfo()
           .addKeyValue("pchannel", log.pchannel())
           .addKeyValue("term", log.term())
@@ -170,6 +170,12 @@ final class OwnedChannel {
       log.close();
       throw e;
     }
+  }
+
+  /// A bulk load can write gigabytes between two runs of the timers.
+  private void onHorizonAdvanced() {
+    sequencer.sealDueSegments();
+    checkpointer.runNow();
   }
 
   HybridTs lastTick() {
@@ -199,8 +205,10 @@ final class OwnedChannel {
   /// Flushes what the channel has received so far, unless there is little to replay. The future
   /// completes when that is done, or at `deadline`, and tells whether the channel has flushed.
   CompletableFuture<Boolean> flushBacklog(Deadline deadline) {
+    // The sequencer knows the growing segments even before the flusher has replayed them.
     return sequencer
         .replayBytes()
+        .thenApply(bytes -> Math.max(bytes, flusher.backlogBytes()))
         .thenCompose(bytes ->
             bytes <= SMALL_REPLAY_BYTES && flusher.backlogObjects() <= SMALL_REPLAY_OBJECTS
                 ? CompletableFuture.completedFuture(false)

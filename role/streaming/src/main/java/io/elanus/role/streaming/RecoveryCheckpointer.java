@@ -6,6 +6,7 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Scheduler;
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.log.WalLog;
@@ -89,8 +90,13 @@ final class RecoveryCheckpointer {
     this.timer = threads.timers().every(config.persistInterval(), loop, this::onTimer);
   }
 
+  /// Starts a checkpoint without waiting for the timer, unless one is running. Thread-safe.
+  void runNow() {
+    Tasks.tryExecute(loop, this::onTimer);
+  }
+
   private void onTimer() {
-    if (persisting.isDone()) {
+    if (!closed && persisting.isDone()) {
       persisting = logFailure(persistState().thenRunAsync(this::startTruncation, loop));
     }
   }

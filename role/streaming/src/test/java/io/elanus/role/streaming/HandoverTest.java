@@ -101,6 +101,21 @@ final class HandoverTest {
   }
 
   @Test
+  void deleteBeforeAFlushedLoadIsFlushedBeforeAPlannedMove() {
+    harness.open().createCollection(1);
+    harness.createCollection(2);
+    harness.appendOne(StreamingFixtures.delete(2, 7));
+    harness.appendOne(insert(1, 0, 800_000));
+    MessageId flush = harness.appendOne(StreamingFixtures.manualFlush(1)).id();
+    harness.threads.pump();
+    assertThat(harness.coord.deltas).isEmpty();
+
+    prepareHandover();
+
+    assertThat(harness.coord.checkpoint(vchannel(2)).position()).isGreaterThan(flush);
+  }
+
+  @Test
   void smallBacklogCreatesNoSegment() {
     harness.open().createCollection(1);
     harness.appendOne(insert(1, 1, 1000));

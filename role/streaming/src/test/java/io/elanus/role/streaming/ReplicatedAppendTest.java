@@ -119,6 +119,20 @@ final class ReplicatedAppendTest {
   }
 
   @Test
+  void replicatedRowDoesNotKeepAFlushedLoadInTheReplay() {
+    harness.with("elanus.streaming.sealSizeMb", "1").open().createCollection(1);
+    harness.createCollection(2);
+    harness.appendOne(alter(SECONDARY, /* forcePromote= */ false, EPOCH));
+
+    harness.appendOne(replicated(insert(2, 1, 1), 0, 5));
+    MessageId load = harness.appendOne(replicated(insert(1, 0, 100_000), 5, 7)).id();
+    harness.threads.pump();
+
+    assertThat(harness.coord.checkpoint(StreamingFixtures.vchannel(2)).position())
+        .isGreaterThan(load);
+  }
+
+  @Test
   void batchStopsAtAGap() {
     follow(EPOCH);
 

@@ -4,6 +4,8 @@ import io.elanus.base.config.Key;
 import java.time.Duration;
 
 /// Thresholds, intervals and timeouts of the [Flusher].
+///
+/// @param sealSizeMb the size of a full segment, from which the bounds of a replay are derived
 public record FlushConfig(
     @Key(
             value = "streaming.flush.l0.maxRowNum",
@@ -38,4 +40,6 @@ public record FlushConfig(
             min = "0",
             defaultValue = "5m",
             doc = "A shard without writes for this time is flushed.")
-        Duration idleTimeout) {}
+        Duration idleTimeout,
+    @Key(value = "elanus.streaming.sealSizeMb", defaultValue = "64", doc = Key.INTERNAL)
+        long sealSizeMb) {}

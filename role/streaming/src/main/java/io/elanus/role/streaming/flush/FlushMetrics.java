@@ -39,13 +39,21 @@ public final class FlushMetrics {
     return Counter.builder(name).description(description).register(registry);
   }
 
-  List<Meter> registerGauges(PChannel pchannel, Supplier<Number> tickMs, Supplier<Number> backlog) {
+  List<Meter> registerGauges(
+      PChannel pchannel,
+      Supplier<Number> tickMs,
+      Supplier<Number> backlogObjects,
+      Supplier<Number> backlogBytes) {
     return List.of(
         Gauge.builder("milvus_wal_flusher_time_tick", () -> tickMs.get().doubleValue() / 1000)
             .description("Physical time in Unix seconds of the last tick that the flusher consumed")
             .tag("channel_name", pchannel.name())
             .register(registry),
-        Gauge.builder("elanus_wal_backlog_objects", backlog)
+        Gauge.builder("elanus_wal_backlog_bytes", backlogBytes)
+            .description("Bytes of the WAL that the next owner of the channel would have to replay")
+            .tag("channel_name", pchannel.name())
+            .register(registry),
+        Gauge.builder("elanus_wal_backlog_objects", backlogObjects)
             .description("WAL objects that the next owner of the channel would have to replay")
             .tag("channel_name", pchannel.name())
             .register(registry));

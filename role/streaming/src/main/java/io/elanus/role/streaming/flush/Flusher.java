@@ -100,6 +100,7 @@ public final class Flusher {
   private final FlushRetrier retry;
   private final SegmentUploader uploader;
   private final FlushCheckpointer checkpointer;
+  private final ReplayLimiter limiter;
 
   private volatile HybridTs processedTick = HybridTs.ZERO;
 
@@ -126,6 +127,7 @@ public final class Flusher {
   private @Nullable TailCursor cursor;
   private Timers.Cancellable timer = () -> {};
   private List<Meter> gauges = List.of();
+  private Runnable onHorizonAdvanced = () -> {};
 
   /// With `pendingNext`, the time tick and position that are reached once `pending` is processed.
   private HybridTs pendingTick = HybridTs.ZERO;
@@ -163,6 +165,7 @@ public final class Flusher {
     this.retry =
         new FlushRetrier(name, loop, services.threads(), services.rng().split(name), metrics);
     this.uploader = new SegmentUploader(services, retry, tail);
+    this.limiter = new ReplayLimiter(horizon, shards.values(), config.sealSizeMb() << 20);
     MessageId from = recovered.position().next();
     for (ShardState shard : recovered.shards()) {
       FlushPoint point = points.get(shard.vchannel());
@@ -207,11 +210,18 @@ public final class Flusher {
   }
 
   /// Fetches the flushed segments from the coordinator, then starts consuming. Does not block.
-  public void start() {
+  ///
+  /// @param horizonListener called when the flusher has advanced the [ReplayHorizon]; must not
+  ///   block
+  public void start(Runnable horizonListener) {
     loop.execute(() -> {
+      onHorizonAdvanced = horizonListener;
       gauges =
           metrics.registerGauges(
-              pchannel(), () -> checkpointer.consumedTick().physicalMs(), this::backlogObjects);
+              pchannel(),
+              () -> checkpointer.consumedTick().physicalMs(),
+              this::backlogObjects,
+              this::backlogBytes);
       if (isReplayDelayed) {
         timer = timers.after(REPLAY_DELAY, loop, this::prepareReplay);
       } else {
@@ -271,6 +281,12 @@ public final class Flusher {
   /// Returns the number of objects that a replay would download; see [WalLog#downloadsFrom].
   public long backlogObjects() {
     return log.downloadsFrom(retentionPosition());
+  }
+
+  /// Returns the bytes that a replay would read. After a takeover, they are too few until the
+  /// flusher has finished its own replay.
+  public long backlogBytes() {
+    return horizon.sizes().bytesFrom(retentionPosition());
   }
 
   /// Runs a periodic round without waiting for its timer.
@@ -395,7 +411,7 @@ public final class Flusher {
       }
       if (item.last()) {
         // Advance first, so that a flush point saved for this message includes it.
-        checkpointer.markConsumed(item.unit());
+        markConsumed(item.unit());
       }
       CompletableFuture<?> work = process(item);
       // Suspending for finished work would resume recursively and overflow the stack on a backlog.
@@ -409,6 +425,10 @@ public final class Flusher {
     }
     checkpointer.advanceTo(pendingNext, pendingTick);
     processedTick = HybridTs.max(processedTick, pendingTick);
+    if (limiter.advanceHorizon(retentionPosition(), checkpointer.nextPosition())) {
+      onHorizonAdvanced.run();
+      timerDue = true;
+    }
     if (timerDue) {
       timerDue = false;
       suspendUntil(runPeriodicFlush());
@@ -424,6 +444,11 @@ public final class Flusher {
     }
   }
 
+  private void markConsumed(WalUnit unit) {
+    checkpointer.markConsumed(unit);
+    horizon.sizes().onRead(unit);
+  }
+
   /// Starts the Flush messages that directly follow, so that their segments upload in parallel.
   private CompletableFuture<?> withConsecutiveFlushes(CompletableFuture<?> first) {
     List<CompletableFuture<?>> all = new ArrayList<>(List.of(first));
@@ -433,7 +458,7 @@ public final class Flusher {
             && all.size() < MAX_PARALLEL_UPLOADS;
         item = pending.peek()) {
       pending.poll();
-      checkpointer.markConsumed(item.unit());
+      markConsumed(item.unit());
       CompletableFuture<?> work = process(item);
       if (work != null) {
         all.add(work);
@@ -468,6 +493,7 @@ public final class Flusher {
 
   private void suspendUntil(CompletableFuture<?> work) {
     suspended = true;
+    limiter.onFlush();
     idleTick = HybridTs.ZERO;
     cachedBytes = cachePending();
     continueAfter(

@@ -21,11 +21,18 @@ final class SegmentBuffer implements AutoCloseable {
   private final PartitionId partition;
   private final WalMemory memory;
   private final GrowingRows content;
+  private final long shardOffset;
   private MessageId firstPosition = MessageId.NONE;
   private HybridTs firstTick = HybridTs.ZERO;
   private long bytes;
 
-  SegmentBuffer(SegmentId id, PartitionId partition, GrowingRows content, WalMemory memory) {
+  SegmentBuffer(
+      SegmentId id,
+      PartitionId partition,
+      GrowingRows content,
+      WalMemory memory,
+      long shardOffset) {
+    this.shardOffset = shardOffset;
     this.id = id;
     this.partition = partition;
     this.memory = memory;
@@ -58,6 +65,15 @@ final class SegmentBuffer implements AutoCloseable {
 
   HybridTs firstTick() {
     return firstTick;
+  }
+
+  /// Returns the bytes of the rows that the flusher had read for the shard before the first row.
+  long shardOffset() {
+    return shardOffset;
+  }
+
+  long bytes() {
+    return bytes;
   }
 
   int rows() {

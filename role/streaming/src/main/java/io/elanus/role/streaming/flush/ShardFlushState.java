@@ -41,6 +41,7 @@ final class ShardFlushState {
   private MessageId replayEnd = MessageId.NONE;
 
   private DeltaBuffer deltas = new DeltaBuffer();
+  private long insertedBytes;
 
   /// Deletes up to this time tick are already in delta logs.
   private HybridTs deltaTick;
@@ -126,12 +127,18 @@ final class ShardFlushState {
           .computeIfAbsent(insert.segmentId(), _ -> newBuffer(insert, rowTs))
           .add(insert, rowTs, unit);
     }
+    insertedBytes += insert.rows().sizeBytes();
+  }
+
+  /// Returns the bytes of the shard's rows from the first one of `buffer` on.
+  long bytesInsertedSince(SegmentBuffer buffer) {
+    return insertedBytes - buffer.shardOffset();
   }
 
   /// A schema change seals all segments, so the current fields are those of all the segment's rows.
   private SegmentBuffer newBuffer(Message.Insert first, HybridTs tick) {
     GrowingRows rows = memory.growingRows().open(first.segmentId(), tick, collection().schema());
-    return new SegmentBuffer(first.segmentId(), first.partitionId(), rows, memory);
+    return new SegmentBuffer(first.segmentId(), first.partitionId(), rows, memory, insertedBytes);
   }
 
   void delete(Message.Delete delete, HybridTs tick, MessageId from) {
@@ -162,6 +169,10 @@ final class ShardFlushState {
     return collection
         .withPartitions(List.of())
         .withOptions(new CollectionMeta.Options(collection.options().consistency(), properties));
+  }
+
+  Collection<SegmentBuffer> buffers() {
+    return buffers.values();
   }
 
   @Nullable SegmentBuffer buffer(SegmentId id) {

@@ -14,6 +14,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.log.WalLog;
 import io.elanus.role.streaming.recovery.IdempotencyWindow;
+import io.elanus.role.streaming.recovery.LogSizes;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.shard.SegmentAssigner;
 import io.elanus.role.streaming.shard.ShardState;
@@ -74,6 +75,7 @@ public final class PChannelSequencer {
   private final SequencerConfig config;
   private final WalLog log;
   private final ChannelTail tail;
+  private final LogSizes sizes;
 
   private final SegmentAssigner assigner;
   private final AutoSealer sealer;
@@ -131,6 +133,7 @@ public final class PChannelSequencer {
     this.config = deps.config();
     this.log = deps.channel().log();
     this.tail = deps.channel().tail();
+    this.sizes = deps.channel().horizon().sizes();
     this.window = deps.channel().window();
     this.assigner = services.sealing().assigner();
     this.faults = services.faults();
@@ -576,6 +579,7 @@ public final class PChannelSequencer {
     for (WalUnit unit : units) {
       confirmed.apply(unit);
       window.apply(unit);
+      sizes.onAppended(unit);
       metrics.recordUnit(unit);
     }
     if (units.isEmpty()) {

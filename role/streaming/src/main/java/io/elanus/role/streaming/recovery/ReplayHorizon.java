@@ -2,6 +2,7 @@ package io.elanus.role.streaming.recovery;
 
 import io.elanus.base.id.MessageId;
 import io.elanus.engine.log.WalLog;
+import java.util.concurrent.atomic.AtomicReference;
 
 /// Bounds the replay of a channel's next owner. Whatever lies before the horizon is due: segments
 /// are sealed, deletes are flushed, and flush points are saved.
@@ -13,20 +14,31 @@ public final class ReplayHorizon {
   private static final int MAX_DOWNLOADS = 1024;
 
   private final WalLog log;
-  private volatile MessageId requested = MessageId.NONE;
+  private final LogSizes sizes;
+  private final AtomicReference<MessageId> requested = new AtomicReference<>(MessageId.NONE);
 
-  public ReplayHorizon(WalLog log) {
+  /// Creates the horizon of a log that ended at `recoveredEnd` when it was opened.
+  public ReplayHorizon(WalLog log, MessageId recoveredEnd) {
     this.log = log;
+    this.sizes = new LogSizes(recoveredEnd);
+  }
+
+  /// Returns the sizes of the log, which the sequencer and the flusher keep up to date.
+  public LogSizes sizes() {
+    return sizes;
   }
 
   /// Returns the first position that is not due, or [MessageId#NONE].
   public MessageId position() {
-    MessageId bound = log.positionWithin(MAX_DOWNLOADS);
-    return requested.isAfter(bound) ? requested : bound;
+    return later(requested.get(), log.positionWithin(MAX_DOWNLOADS));
   }
 
   /// Makes everything before `position` due.
   public void advanceTo(MessageId position) {
-    requested = position;
+    requested.accumulateAndGet(position, ReplayHorizon::later);
+  }
+
+  private static MessageId later(MessageId one, MessageId other) {
+    return one.isAfter(other) ? one : other;
   }
 }
