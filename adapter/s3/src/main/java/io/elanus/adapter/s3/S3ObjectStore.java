@@ -27,6 +27,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -59,14 +60,20 @@ import software.amazon.awssdk.services.s3.model.S3Object;
 /// and network failures, including a download that breaks off or stalls (rule R-29). Unlike the
 /// local store, this one does not reject a key that is both an object and a directory.
 ///
+/// It needs no permission outside the root path, except to create a missing bucket.
+///
 /// Thread-safe.
 public final class S3ObjectStore implements ObjectStore {
+  private static final int FORBIDDEN = 403;
   private static final int NOT_FOUND = 404;
   private static final int CONFLICT = 409;
   private static final int PRECONDITION_FAILED = 412;
   private static final int RANGE_NOT_SATISFIABLE = 416;
   private static final int CHUNK_BYTES = 64 << 10;
   private static final int MAX_ATTEMPTS = 5;
+
+  private static final Set<String> WRONG_CREDENTIALS =
+      Set.of("InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidToken", "ExpiredToken");
 
   /// Also applies to throttling, for which the SDK's own delays would outlast a read.
   private static final BackoffStrategy BACKOFF =
@@ -175,21 +182,71 @@ public final class S3ObjectStore implements ObjectStore {
         && !(rejected instanceof BucketAlreadyExistsException);
   }
 
+  /// Lists the root path, because HeadBucket needs the permission to list the whole bucket, and its
+  /// errors have no body that would tell their cause.
   private void ensureBucket() {
     try {
-      client.headBucket(request -> request.bucket(config.bucket()));
+      firstKeyWith(root);
     } catch (SdkException e) {
       if (statusOf(e) != NOT_FOUND) {
-        throw ioFailed("opening", e);
+        throw ioFailed(describeOpenFailure(e), e);
       }
       try {
         client.createBucket(request -> request.bucket(config.bucket()));
       } catch (SdkException rejected) {
         if (statusOf(rejected) != CONFLICT) {
-          throw ioFailed("creating the bucket", rejected);
+          throw ioFailed(
+              "the bucket does not exist and cannot be created; create it, or correct its name",
+              rejected);
         }
       }
     }
+  }
+
+  private String describeOpenFailure(SdkException e) {
+    String code =
+        e instanceof S3Exception rejected && rejected.awsErrorDetails() != null
+            ? String.valueOf(rejected.awsErrorDetails().errorCode())
+            : "";
+    if (WRONG_CREDENTIALS.contains(code)) {
+      return "the credentials are wrong or have expired";
+    }
+    return code.equals("AccessDenied")
+        ? "the location is wrong, or the credentials lack s3:ListBucket for the prefix '%s'"
+            .formatted(root)
+        : "opening";
+  }
+
+  /// Returns the lowest key that starts with `prefix`, or null if there is none.
+  private @Nullable String firstKeyWith(String prefix) {
+    List<S3Object> found =
+        client
+            .listObjectsV2(request -> request.bucket(config.bucket()).prefix(prefix).maxKeys(1))
+            .contents();
+    return found.isEmpty() ? null : found.getFirst().key();
+  }
+
+  /// Sends a request that reads `s3Key`, and turns a 403 for a missing key into a 404. S3 hides
+  /// from a caller who may not list the whole bucket whether a key exists, but a listing reveals
+  /// it.
+  private <T> T read(String s3Key, Supplier<T> request) {
+    try {
+      return request.get();
+    } catch (SdkException e) {
+      if (statusOf(e) != FORBIDDEN) {
+        throw e;
+      }
+      if (!s3Key.equals(firstKeyWith(s3Key))) {
+        throw S3Exception.builder().statusCode(NOT_FOUND).message("no such key").cause(e).build();
+      }
+    }
+    return request.get(); // The object may have been stored in between.
+  }
+
+  /// Asks for an object that exists, because a missing one can cost a listing.
+  @Override
+  public void probe() {
+    size(ObjectKeys.IDENTITY);
   }
 
   /// Returns the HTTP status, or 0 for a client-side failure.
@@ -343,8 +400,12 @@ public final class S3ObjectStore implements ObjectStore {
         key,
         "reading",
         () ->
-            client.getObject(
-                request -> request.bucket(config.bucket()).key(s3Key).range(range), transformer));
+            read(
+                s3Key,
+                () ->
+                    client.getObject(
+                        request -> request.bucket(config.bucket()).key(s3Key).range(range),
+                        transformer)));
   }
 
   @Override
@@ -473,9 +534,12 @@ public final class S3ObjectStore implements ObjectStore {
     String s3Key = keyOf(key);
     try {
       return OptionalLong.of(
-          client.headObject(request -> request.bucket(config.bucket()).key(s3Key)).contentLength());
+          read(
+                  s3Key,
+                  () -> client.headObject(request -> request.bucket(config.bucket()).key(s3Key)))
+              .contentLength());
     } catch (SdkException e) {
-      if (statusOf(e) == NOT_FOUND) {
+      if (statusOf(e) == NOT_FOUND && !(e instanceof NoSuchBucketException)) {
         return OptionalLong.empty();
       }
       throw ioFailed("reading size of object " + key, e);

@@ -142,7 +142,7 @@ class S3ObjectStoreTest extends PersistentObjectStoreContract {
         config(
             Objects.requireNonNull(server).address(),
             root,
-            Map.of("minio.secretAccessKey", "wrong"));
+            Map.of("minio.secretAccessKey", "hunter2"));
 
     assertThatThrownBy(() -> S3ObjectStore.open(wrong, temp()))
         .isInstanceOfSatisfying(
@@ -150,7 +150,9 @@ class S3ObjectStoreTest extends PersistentObjectStoreContract {
             e -> {
               assertThat(e.code()).isEqualTo(ErrorCode.IO_FAILED);
               assertThat(e.isRetriable()).isFalse();
-              assertThat(e.getMessage()).contains("elanus").doesNotContain("wrong");
+              assertThat(e.getMessage())
+                  .contains("elanus", "the credentials are wrong")
+                  .doesNotContain("hunter2");
             });
   }
 

@@ -81,6 +81,12 @@ class S3RetryTest {
       exchange.close();
       return;
     }
+    if (String.valueOf(exchange.getRequestURI().getQuery()).contains("list-type")) {
+      String listing =
+          "<ListBucketResult><Contents><Key>files/a</Key></Contents></ListBucketResult>";
+      send(exchange, 200, listing.getBytes(UTF_8));
+      return;
+    }
     lastAttempt = String.valueOf(exchange.getRequestHeaders().getFirst("amz-sdk-request"));
     Fault fault = faults.poll();
     switch (fault) {
@@ -150,7 +156,7 @@ class S3RetryTest {
     store.get("a");
     assertThat(store.failedRequests()).isZero();
 
-    faults.addAll(List.of(Fault.DENY, Fault.DENY));
+    faults.addAll(List.of(Fault.DENY, Fault.DENY, Fault.DENY));
     assertReadFails(ErrorCode.IO_FAILED);
     assertThatThrownBy(() -> store.put("a", new byte[0])).isInstanceOf(DbException.class);
     store.probe();
@@ -160,7 +166,8 @@ class S3RetryTest {
 
   @Test
   void doesNotRepeatARejectedRequest() {
-    faults.addAll(List.of(Fault.DENY, Fault.OUT_OF_RANGE));
+    // A denied read is tried once more, after a listing has shown that the key exists.
+    faults.addAll(List.of(Fault.DENY, Fault.DENY, Fault.OUT_OF_RANGE));
 
     assertReadFails(ErrorCode.IO_FAILED);
     assertReadFails(ErrorCode.IO_UNEXPECTED_EOF);

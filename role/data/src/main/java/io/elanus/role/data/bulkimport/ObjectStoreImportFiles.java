@@ -34,15 +34,33 @@ public final class ObjectStoreImportFiles implements ImportFiles {
 
   private Location locate(String path) {
     String key = key(path);
-    for (ObjectStore candidate :
-        BULK_WRITER_PATH.matcher(key).matches() ? List.of(store, store.bucket()) : List.of(store)) {
-      OptionalLong size = candidate.size(key);
-      if (size.isPresent()) {
-        return new Location(candidate, key, size.getAsLong());
-      }
+    ObjectStore source = store;
+    OptionalLong size = store.size(key);
+    if (size.isEmpty() && BULK_WRITER_PATH.matcher(key).matches()) {
+      source = store.bucket();
+      size = sizeInBucket(source, key);
     }
-    throw DbException.withMessagePrefix(
-        ErrorCode.IMPORT_FAILED, "file " + path + " does not exist");
+    if (size.isEmpty()) {
+      throw DbException.withMessagePrefix(
+          ErrorCode.IMPORT_FAILED, "file " + path + " does not exist");
+    }
+    return new Location(source, key, size.getAsLong());
+  }
+
+  /// The credentials may be limited to the root path, which no retry would change.
+  private static OptionalLong sizeInBucket(ObjectStore bucket, String key) {
+    try {
+      return bucket.size(key);
+    } catch (DbException e) {
+      if (e.isRetriable()) {
+        throw e;
+      }
+      throw DbException.withMessagePrefix(
+              ErrorCode.IMPORT_FAILED,
+              "file %s does not exist below minio.rootPath, and cannot be read outside of it (%s)"
+                  .formatted(key, e.getMessage()))
+          .causedBy(e);
+    }
   }
 
   private static String key(String path) {

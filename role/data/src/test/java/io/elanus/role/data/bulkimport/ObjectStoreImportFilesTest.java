@@ -3,9 +3,14 @@ package io.elanus.role.data.bulkimport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.engine.storage.object.ObjectStore;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.reflect.Proxy;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -40,6 +45,32 @@ class ObjectStoreImportFilesTest {
     assertThatThrownBy(() -> files.open(path)).hasMessageContaining("reserved for the server");
     assertThatThrownBy(() -> files.range(path, 0, 1))
         .hasMessageContaining("reserved for the server");
+  }
+
+  @Test
+  void explainsADenialOutsideTheRootPath() {
+    store.put("bulk_data/inside.csv", new byte[3]);
+    ObjectStore denied =
+        storeWith(
+            "size",
+            () -> {
+              throw DbException.withMessageSuffix(ErrorCode.IO_FAILED, "Access Denied");
+            });
+    ImportFiles limited = new ObjectStoreImportFiles(storeWith("bucket", () -> denied));
+
+    assertThat(limited.sizeBytes("bulk_data/inside.csv")).isEqualTo(3);
+    assertThatThrownBy(() -> limited.sizeBytes("bulk_data/outside.csv"))
+        .hasMessageContainingAll("does not exist below minio.rootPath", "Access Denied");
+  }
+
+  /// Returns the store with another implementation of the method `name`.
+  private ObjectStore storeWith(String name, Supplier<?> result) {
+    return (ObjectStore)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {ObjectStore.class},
+            (_, method, arguments) ->
+                method.getName().equals(name) ? result.get() : method.invoke(store, arguments));
   }
 
   @Test
