@@ -25,11 +25,12 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.bouncycastle.util.io.pem.PemObject;
 import org.bouncycastle.util.io.pem.PemWriter;
 
-/// The random credentials of a local cluster, which are new at each start. They keep web pages and
-/// the other users of the machine out of its stores and its internal RPC.
+/// The random credentials of a local cluster, most of them new at each start. They keep web pages
+/// and the other users of the machine out of its stores and its internal RPC.
 ///
 /// etcd gets a client certificate instead of a password, because that also protects its peer port,
-/// and leaves no state that a later start would have to match.
+/// and leaves no state that a later start would have to match. The secret of the internal RPC is
+/// kept, because the processes would wait for several seconds before they changed it.
 ///
 /// Immutable.
 final class Credentials {
@@ -44,22 +45,28 @@ final class Credentials {
 
   final Path etcdKey;
   private final String clusterSecret;
+  private final Path generatedSecretFile;
+  private final String generatedSecret;
 
   /// Keeps the secrets that `settings` have. Writes nothing.
-  Credentials(Path data, Settings settings) {
-    this.s3Secret = configuredOrRandom(settings, "minio.secretAccessKey");
-    this.kafkaPassword = configuredOrRandom(settings, "kafka.saslPassword");
-    this.clusterSecret = configuredOrRandom(settings, "elanus.cluster.secret");
+  Credentials(Path data, Settings settings) throws IOException {
     this.directory = data.resolve("credentials");
+    this.generatedSecretFile = directory.resolve("cluster-secret");
+    String stored = Files.exists(generatedSecretFile) ? Files.readString(generatedSecretFile) : "";
+    this.generatedSecret = stored.isEmpty() ? random() : stored;
+    this.s3Secret = configuredOr(settings, "minio.secretAccessKey", random());
+    this.kafkaPassword = configuredOr(settings, "kafka.saslPassword", random());
+    this.clusterSecret = configuredOr(settings, "elanus.cluster.secret", generatedSecret);
     this.etcdCertificate = directory.resolve("etcd.pem");
     this.etcdKey = directory.resolve("etcd.key");
   }
 
-  private static String configuredOrRandom(Settings settings, String key) {
+  private static String configuredOr(Settings settings, String key, String generated) {
     String configured = settings.get(key);
-    if (configured != null && !configured.isEmpty()) {
-      return configured;
-    }
+    return configured == null || configured.isEmpty() ? generated : configured;
+  }
+
+  private static String random() {
     byte[] secret = new byte[16];
     new SecureRandom().nextBytes(secret);
     return HexFormat.of().formatHex(secret);
@@ -97,10 +104,12 @@ final class Credentials {
         KAFKA_USER);
   }
 
-  /// Replaces the [#directory] with a private one that has a new key and its certificate.
+  /// Replaces the [#directory] with a private one that has a new key, its certificate and the
+  /// generated secret.
   void write() throws IOException {
     LocalDirectory.deleteTree(directory);
     PrivateDirectory.create(directory);
+    Files.writeString(generatedSecretFile, generatedSecret);
     try {
       KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
       generator.initialize(256);

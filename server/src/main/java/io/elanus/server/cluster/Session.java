@@ -5,7 +5,6 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
-import io.elanus.engine.storage.meta.Compare;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
@@ -80,16 +79,15 @@ public final class Session {
   /// Registers `member` and keeps its lease alive on `loop`.
   ///
   /// @param ttl time after the last keepalive at which the session expires
-  /// @param conditions if one does not hold, the future fails with `NODE_OFFLINE`
+  /// @param guards conditions and puts that become part of the same transaction. If a condition
+  ///   does not hold, the future fails with `NODE_OFFLINE`.
   public static CompletableFuture<Session> open(
-      MetaStore meta,
-      Threads threads,
-      Loop loop,
-      Member member,
-      Duration ttl,
-      Compare... conditions) {
+      MetaStore meta, Threads threads, Loop loop, Member member, Duration ttl, Txn... guards) {
     Txn.Builder txn = Txn.builder();
-    List.of(conditions).forEach(txn::when);
+    for (Txn guard : guards) {
+      guard.compares().forEach(txn::when);
+      guard.puts().forEach(put -> txn.put(put.key(), put.value(), put.lease()));
+    }
     return LeaseKeeper.grant(meta, threads, loop.unlessClosed(), ttl)
         .thenCompose(lease ->
             meta.txn(txn.put(PREFIX + member.node(), WireJson.write(member), lease.id()).build())

@@ -12,6 +12,7 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.engine.storage.meta.Compare;
 import io.elanus.engine.storage.meta.MetaStore;
+import io.elanus.engine.storage.meta.Txn;
 import io.elanus.server.cluster.Session.Member;
 import java.time.Duration;
 import java.util.List;
@@ -56,6 +57,16 @@ public final class SessionKeeper {
     @Nullable Compare resumeCondition();
   }
 
+  /// Decides whether the process may store a session.
+  public interface Admission {
+    /// Admits every process.
+    Admission ALWAYS = _ -> CompletableFuture.completedFuture(Txn.builder().build());
+
+    /// Returns the conditions and puts with which the next session must be stored. If this or a
+    /// condition fails, the keeper tries again.
+    CompletableFuture<Txn> admit(boolean hasBeenMember);
+  }
+
   private final MetaStore meta;
   private final Threads threads;
   private final Duration ttl;
@@ -72,6 +83,7 @@ public final class SessionKeeper {
   private volatile @Nullable Session session;
   private volatile NodeId id;
   private volatile String address = "";
+  private volatile Admission admission = Admission.ALWAYS;
   private volatile boolean rejoins = true;
   private volatile boolean isJoining;
 
@@ -102,8 +114,9 @@ public final class SessionKeeper {
   /// Joins the cluster, retrying until the first session is stored.
   ///
   /// @param internalAddress the `host:port` at which other members reach this process
-  public CompletableFuture<Void> start(String internalAddress) {
+  public CompletableFuture<Void> start(String internalAddress, Admission check) {
     address = internalAddress;
+    admission = check;
     join(CompletableFuture.completedFuture(id), /* attempt= */ 0);
     return joined;
   }
@@ -111,8 +124,7 @@ public final class SessionKeeper {
   /// Each attempt has its own id, because a failed one may have been visible to other members.
   private void join(CompletableFuture<NodeId> newId, int attempt) {
     newId
-        .thenCompose(node ->
-            Session.open(meta, threads, loop, new Member(node, roles, address, maxVersion), ttl))
+        .thenCompose(node -> open(new Member(node, roles, address, maxVersion), Txn.builder()))
         .whenComplete((opened, failure) -> {
           if (failure != null) {
             onJoinFailed(attempt, failure);
@@ -124,8 +136,17 @@ public final class SessionKeeper {
         });
   }
 
+  private CompletableFuture<Session> open(Member member, Txn.Builder conditions) {
+    return admission
+        .admit(/* hasBeenMember= */ joined.isDone())
+        .thenCompose(
+            guard -> Session.open(meta, threads, loop, member, ttl, guard, conditions.build()));
+  }
+
   private void onJoinFailed(int attempt, Throwable failure) {
-    if (attempt % 20 == 0 && rejoins) {
+    // At the first start of a cluster, all processes but one fail a condition of the admission.
+    boolean hasLostRace = Futures.errorOf(failure).code() == ErrorCode.NODE_OFFLINE;
+    if (attempt % 20 == 0 && rejoins && !hasLostRace) {
       log.atWarn()
           .log("failed to join the cluster, retrying: {}", Futures.unwrap(failure).getMessage());
     }
@@ -173,7 +194,7 @@ public final class SessionKeeper {
                 ? BACKOFF.delay(retries)
                 : null;
     scheduler
-        .retry(() -> Session.open(meta, threads, loop, lost.member(), ttl, condition), policy)
+        .retry(() -> open(lost.member(), Txn.builder().when(condition)), policy)
         .whenCompleteAsync((resumed, _) -> onResumed(lost, resumed, cause), executor);
   }
 

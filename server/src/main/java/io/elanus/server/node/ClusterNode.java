@@ -12,6 +12,7 @@ import io.elanus.engine.storage.cache.BlockCache;
 import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.server.cluster.ReplicaReadiness;
 import io.elanus.server.cluster.Role;
+import io.elanus.server.cluster.SecretCheck;
 import io.elanus.server.cluster.Session;
 import io.elanus.server.config.ClusterConfig;
 import io.elanus.server.config.NodeSettings;
@@ -136,7 +137,7 @@ public final class ClusterNode extends ServerNode {
     awaitWal(storage);
     monitorDisks(storage, monitor);
     checkStores(storage, id);
-    await(process.start(internalAddress), "the cluster");
+    join(storage, process);
     if (roles.contains(Role.QUERY_NODE) && process.leader().hadLeaderWithin(Duration.ZERO)) {
       replicas.start();
     }
@@ -159,6 +160,21 @@ public final class ClusterNode extends ServerNode {
         proxy == null ? runtime.register(process.newAuthenticator()) : proxy.authenticator());
   }
 
+  private void join(StorageBackends storage, ClusterProcess process) throws StartupException {
+    SecretCheck secret =
+        new SecretCheck(
+            storage.meta(),
+            runtime.threads(),
+            settings.cluster().sessionTtl(),
+            settings.internalAuth().secret());
+    CompletableFuture<Throwable> refusal = secret.refusal();
+    refusal.thenAccept(failure::complete);
+    await(CompletableFuture.anyOf(process.start(internalAddress, secret), refusal), "the cluster");
+    if (refusal.isDone()) {
+      throw new StartupException(String.valueOf(refusal.join().getMessage()), refusal.join());
+    }
+  }
+
   private void onFault(String component, Throwable cause) {
     runtime.onFault(component, cause);
     if (component.equals(StoreGuard.COMPONENT)) {
@@ -167,7 +183,8 @@ public final class ClusterNode extends ServerNode {
   }
 
   /// Returns a future that completes with the error if the coordinator finds that the stores no
-  /// longer belong together. The caller must then end the process.
+  /// longer belong together, or if the cluster has got another secret. The caller must then end the
+  /// process.
   public CompletableFuture<Throwable> failure() {
     return failure.copy();
   }

@@ -496,6 +496,11 @@ public final class ClusterProcess implements AutoCloseable {
   ///
   /// @param address the `host:port` at which [#services] are reachable
   public CompletableFuture<Void> start(String address) {
+    return start(address, SessionKeeper.Admission.ALWAYS);
+  }
+
+  /// Like [#start(String)], but stores a session only if `admission` allows it.
+  CompletableFuture<Void> start(String address, SessionKeeper.Admission admission) {
     return CompletableFuture.allOf(
             members.start(),
             router.start(),
@@ -503,7 +508,7 @@ public final class ClusterProcess implements AutoCloseable {
             detector.start(),
             failsafe.start(),
             FormatCheck.verifyVersion(storage.meta(), maxVersion()))
-        .thenCompose(_ -> session.start(address));
+        .thenCompose(_ -> session.start(address, admission));
   }
 
   /// Thread-safe: `this` guards the succession of candidates.

@@ -164,7 +164,7 @@ final class FailureDetectorTest {
           new SessionKeeper(meta, threads, TTL, id, List.of(role), ClusterVersion.LATEST, this);
       detector = new FailureDetector(meta, withOwnClock(), metrics, TTL, keeper, links, this);
       threads.await(detector.start());
-      threads.await(keeper.start(address));
+      threads.await(keeper.start(address, SessionKeeper.Admission.ALWAYS));
       nodes.add(this);
     }
 

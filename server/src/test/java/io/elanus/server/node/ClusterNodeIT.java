@@ -739,6 +739,18 @@ class ClusterNodeIT {
   }
 
   @Test
+  void processWithAnotherSecretDoesNotStart() {
+    Settings other = Settings.of(SETTINGS).with(Map.of("elanus.cluster.secret", "x".repeat(16)));
+
+    assertThatThrownBy(() ->
+            register(
+                ClusterNode.start(
+                    List.of(Role.values()), other, traces, "memory", _ -> new SharedStorage(wal))))
+        .isInstanceOf(StartupException.class)
+        .hasMessageContaining("another elanus.cluster.secret");
+  }
+
+  @Test
   void authenticatesInternalRpcAndTheManagementPortOfEveryRole() throws Exception {
     Settings secured =
         Settings.of(SETTINGS)
