@@ -5,6 +5,7 @@ Requires helm, docker-compose, pytest and PyYAML, but neither Docker nor Kuberne
 import json
 import os
 import re
+import shutil
 import subprocess
 
 import pytest
@@ -34,10 +35,10 @@ def helm(*arguments, values):
     return run("helm", *arguments, *(f"--set={key}={value}" for key, value in values.items()))
 
 
-def render(values):
+def render(values, release="test", namespace="default", chart=CHART):
     """Returns the chart's objects by kind."""
     objects = {}
-    for document in filter(None, yaml.safe_load_all(helm("template", "test", CHART, values=values))):
+    for document in filter(None, yaml.safe_load_all(helm("template", release, chart, f"--namespace={namespace}", values=values))):
         objects.setdefault(document["kind"], []).append(document)
     return objects
 
@@ -93,6 +94,38 @@ def test_profile_of_nodes_needs_no_kafka(chart, tmp_path):
     assert objects["PodDisruptionBudget"][0]["spec"]["selector"]["matchLabels"].items() <= pod["metadata"]["labels"].items()
     assert "client" in [port["name"] for port in pod["spec"]["containers"][0]["ports"]]
     check_pod(pod, objects, objects["Secret"][0]["stringData"], tmp_path)
+
+
+def locations(objects):
+    config = yaml.safe_load(objects["ConfigMap"][0]["data"]["elanus.yaml"])
+    return config["etcd"]["rootPath"], config["minio"]["rootPath"], config["msgChannel"]["chanNamePrefix"]["cluster"]
+
+
+def test_releases_share_no_location():
+    releases = [("a", "b"), ("a", "b-c"), ("a-b", "c"), ("c", "b")]
+    found = [locations(render(STORES | SECRETS, release, namespace)) for namespace, release in releases]
+
+    assert found[0] == ("elanus/a/b", "elanus/a/b", "a.b")
+    assert [len(set(values)) for values in zip(*found)] == [len(releases)] * 3
+
+
+def test_locations_can_be_chosen():
+    chosen = {"config.etcd.rootPath": "x", "config.minio.rootPath": "y", "config.msgChannel.chanNamePrefix.cluster": "z"}
+
+    assert locations(render(STORES | SECRETS | chosen)) == ("x", "y", "z")
+    assert locations(render(STORES | SECRETS | {"config.minio.rootPath": ""}))[1] == ""
+
+
+@pytest.mark.parametrize("installed, expected", [({"etcd": {"endpoints": "a"}}, ("by-dev", "files", "by-dev")),
+                                                 ({"etcd": {"rootPath": "x"}, "minio": {"rootPath": "y"}}, ("x", "y", "by-dev")),
+                                                 ({"common": {}}, ("elanus/default/test", "elanus/default/test", "default.test"))])
+def test_upgrade_keeps_the_locations_of_a_cluster(tmp_path, installed, expected):
+    """Without an API server, `lookup` finds nothing, so a copy of the chart has its result instead."""
+    helpers = shutil.copytree(CHART, tmp_path / "chart") / "templates/_helpers.tpl"
+    result = f'dict "data" (dict "elanus.yaml" `{json.dumps(installed)}`)'
+    helpers.write_text(re.sub(r'lookup "v1" "ConfigMap" [^|]*', result, helpers.read_text()))
+
+    assert locations(render(STORES | SECRETS, chart=tmp_path / "chart")) == expected
 
 
 def test_standalone_profile_needs_only_a_password_and_a_volume(tmp_path):

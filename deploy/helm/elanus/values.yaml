@@ -12,6 +12,7 @@ profile: roles
 
 # The configuration file of all processes; any setting can be added. A cluster requires the addresses of etcd and S3.
 # The WAL is in Kafka if brokerList is set, and otherwise in the bucket.
+# etcd.rootPath and minio.rootPath default to elanus/NAMESPACE/RELEASE, and msgChannel.chanNamePrefix.cluster to NAMESPACE.RELEASE.
 config:
   etcd:
     endpoints: ""

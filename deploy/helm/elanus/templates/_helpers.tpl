@@ -29,6 +29,24 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- ternary .Values.roles (pick .Values (include "elanus.clientRole" .)) (eq .Values.profile "roles") | toYaml -}}
 {{- end -}}
 
+{{/*
+The default settings that keep a release apart from the others in the same stores, as YAML. A namespace has no dot and no slash, so
+different releases get different values. An installed cluster keeps the values that it has, because others would make it appear empty.
+*/}}
+{{- define "elanus.locations" -}}
+{{- $installed := lookup "v1" "ConfigMap" .Release.Namespace (include "elanus.name" .) | dig "data" "elanus.yaml" "" | fromYaml -}}
+{{- $root := printf "elanus/%s/%s" .Release.Namespace .Release.Name -}}
+{{- if hasKey $installed "etcd" -}}
+etcd: {rootPath: {{ dig "etcd" "rootPath" "by-dev" $installed | quote }}}
+minio: {rootPath: {{ dig "minio" "rootPath" "files" $installed | quote }}}
+msgChannel: {chanNamePrefix: {cluster: {{ dig "msgChannel" "chanNamePrefix" "cluster" "by-dev" $installed | quote }}}}
+{{- else -}}
+etcd: {rootPath: {{ quote $root }}}
+minio: {rootPath: {{ quote $root }}}
+msgChannel: {chanNamePrefix: {cluster: {{ printf "%s.%s" .Release.Namespace .Release.Name | quote }}}}
+{{- end -}}
+{{- end -}}
+
 {{/* The environment of every role. */}}
 {{- define "elanus.env" -}}
 {{- $secrets := dict "ELANUS_COMMON_SECURITY_DEFAULTROOTPASSWORD" "root-password" -}}

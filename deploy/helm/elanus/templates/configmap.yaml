@@ -5,6 +5,7 @@
 {{- if not $config.kafka.brokerList -}}
 {{- $config = merge (omit $config "kafka") (dict "mq" (dict "type" "object")) -}}
 {{- end -}}
+{{- $config = mergeOverwrite (include "elanus.locations" . | fromYaml) $config -}}
 {{- else -}}
 {{- $config = omit $config "etcd" "kafka" "minio" -}}
 {{- end -}}
