@@ -1,4 +1,5 @@
 """Runs `elanus cluster` with its real stores. Requires pytest, etcd, and MinIO or versitygw. $ELANUS names the launcher."""
+import json
 import os
 import re
 import shutil
@@ -11,7 +12,7 @@ import pytest
 
 from harness import ROOT
 from harness.process import is_running, wait_for
-from harness.rest import post
+from harness.rest import get, post, samples
 from harness.server import Server
 
 pytestmark = pytest.mark.deadline  # A starved role loses its session.
@@ -65,6 +66,7 @@ def test_lifecycle(launcher):
     subprocess.run([ROOT / "deploy/healthcheck"], env=os.environ | {"ELANUS_COMMON_HTTP_MANAGEMENTPORT": port}, check=True)
 
     assert_stores_are_closed(launcher.processes())
+    assert_usage_spans_the_roles(launcher)
 
     second = subprocess.run(launcher.command, capture_output=True, text=True, timeout=TIMEOUT_SECONDS)
     assert second.returncode == 1 and "in use by another cluster" in second.stderr
@@ -88,6 +90,21 @@ def test_lifecycle(launcher):
     assert launcher.child.wait(TIMEOUT_SECONDS) == 130
     assert not any(map(is_running, pids))
     assert not (launcher.data / "processes.json").exists()
+
+
+def assert_usage_spans_the_roles(launcher):
+    """The proxy counts the requests, the node that executes them their CPU time, and any process reports the sum."""
+    def page(name, path):
+        return get(f"http://127.0.0.1:{launcher.processes()[name]['managementPort']}{path}", TIMEOUT_SECONDS) or b"{}"
+
+    def is_reported():
+        launcher.ids()
+        rows = json.loads(page("datanode-1", "/api/v1/_cluster/usage")).get("collections", [])
+        return ([(row["name"], row["usage"]["requests"] > 0) for row in rows] == [("notes", True)]
+                and samples(page("streamingnode-1", "/metrics")).get(cpu_series, 0) > 0)
+
+    cpu_series = "elanus_collection_cpu_seconds_total", 'db_name="default",collection_name="notes"'
+    wait_for("the usage", is_reported, TIMEOUT_SECONDS)
 
 
 def assert_stores_are_closed(processes):

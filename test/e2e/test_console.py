@@ -31,7 +31,7 @@ FILMS = "films_and_series_catalog_2021"
 MODELS = ROOT / "test/testkit/src/main/resources/io/elanus/testkit/models"
 SAMPLE = "sample_dictionary"
 LAPTOP, PHONE = 1360, 390
-VIEWS = ["Collections", "Search", "Jobs", "REST API", "Overview", "Cluster", "Broadcasts", "Channels"]
+VIEWS = ["Collections", "Search", "Jobs", "REST API", "Usage", "Overview", "Cluster", "Broadcasts", "Channels"]
 expect.set_options(timeout=60_000)
 
 
@@ -177,6 +177,7 @@ def test_overview_shows_rates_resources_and_slow_reads(page, site):
     site.rest("entities/query", collectionName="birds", filter=f"text != '{HOSTILE}'")
     visit(page, site, "overview")
     expect(row(page, HOSTILE)).to_contain_text("default.birds")
+    expect(row(page, HOSTILE).get_by_role("cell").nth(2)).to_have_text(site.token.split(":")[0])
     expect(page.locator(".card", has_text="Memory budget").get_by_role("progressbar").first).to_be_visible()
     latency, deadline = page.locator(".stat", has_text="Read latency"), time.monotonic() + 60
     while not latency.inner_text().endswith("s") and time.monotonic() < deadline:
@@ -184,6 +185,21 @@ def test_overview_shows_rates_resources_and_slow_reads(page, site):
     expect(latency).to_contain_text("s")
     assert page.locator("canvas").count() == 2
     screenshot(page, "overview")
+
+
+def test_usage_names_the_busiest_collection_and_user(page, site):
+    visit(page, site, "usage")
+    page.get_by_label("Sort by").select_option("Errors")
+    first, deadline = page.locator(".card", has_text="The busiest").get_by_role("row").nth(1), time.monotonic() + 60
+    expect(row(page, "default.birds")).to_contain_text("KB")
+    errors = first.get_by_role("cell").nth(3)
+    while errors.inner_text() == "0" and time.monotonic() < deadline:
+        with pytest.raises(CallFailed):
+            site.rest("entities/query", collectionName="__proto__", filter="not a filter")
+    expect(errors).not_to_have_text("0")
+    expect(first).to_contain_text("default.__proto__")
+    expect(page.get_by_role("cell", name="root") if site.token else page.get_by_text("authorization is disabled")).to_be_visible()
+    screenshot(page, "usage")
 
 
 def test_collections_show_true_counts_rows_schema_indexes_and_segments(page, site):
@@ -308,8 +324,13 @@ def test_login_and_grants(page, site):
     page.get_by_label("User").focus()
     sign_in(page, "ann:sécret!")
     expect(row(page, "birds")).to_contain_text("31")
-    assert page.get_by_role("link").all_inner_texts() == ["Collections", "Search", "Jobs", "REST API", "birds"]
+    assert page.get_by_role("link").all_inner_texts() == ["Collections", "Search", "Jobs", "REST API", "Usage", "birds"]
     expect(page.get_by_text("default password")).to_have_count(0)
+    site.rest("collections/describe", collectionName="__proto__")
+    go(page, "Usage")
+    expect(page.get_by_role("cell", name="ann", exact=True)).to_be_visible()
+    expect(row(page, "default.birds")).to_be_visible()
+    expect(page.get_by_role("row").filter(has_text=re.compile("root|__proto__"))).to_have_count(0)
     for route, text in ("broadcasts", "requires the admin role"), ("collection?name=__proto__", "permission deny"):
         page.goto(f"{site.management_uri}/#/{route}")
         expect(page.get_by_text(text)).to_be_visible()
@@ -773,7 +794,7 @@ def test_a_wide_table_stays_readable(page, cinema, width):
 def test_overview_is_sampled_while_another_view_is_open(page, cinema):
     visit(page, cinema, "api")
     for _ in range(3):
-        page.wait_for_event("request", lambda request: request.url.endswith("/metrics"))
+        page.wait_for_event("request", lambda request: request.url.endswith("/metrics?names=false"))
     go(page, "Overview")
     assert int(page.locator(".chart").first.get_attribute("aria-label").split()[0]) >= 2
 

@@ -5,6 +5,8 @@ import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.SystemClock;
 import io.elanus.base.time.Timers;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -213,6 +215,16 @@ public final class SystemThreads implements Threads {
   @Override
   public long diskReadBytes() {
     return ThreadDiskReads.bytes();
+  }
+
+  @Override
+  public long cpuNanos() {
+    return CpuClock.THREADS.getCurrentThreadCpuTime(); // Always -1 on a virtual thread.
+  }
+
+  /// Defers loading the management classes, which would delay the start of every command.
+  private static final class CpuClock {
+    static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
   }
 
   @Override

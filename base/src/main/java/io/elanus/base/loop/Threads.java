@@ -52,6 +52,12 @@ public interface Threads extends AutoCloseable {
     return 0;
   }
 
+  /// Returns the CPU time that the calling thread has used so far, or a constant if it is not
+  /// measured. Costs one system call.
+  default long cpuNanos() {
+    return 0;
+  }
+
   /// Returns the names of the [event loops][#loop] that have been running one task for `limit` or
   /// longer. Does not block.
   default List<String> stalledLoops(Duration limit) {

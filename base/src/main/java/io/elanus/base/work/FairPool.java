@@ -7,6 +7,7 @@ import io.elanus.base.loop.WorkPool;
 import io.elanus.base.memory.DiskWait;
 import io.elanus.base.time.Clock;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// A pool for CPU work in which the tasks of one tenant cannot starve those of another, nor the
@@ -92,6 +93,8 @@ public final class FairPool implements AutoCloseable {
   /// The number of regular and compensation threads that wait for the disk.
   private int blocked;
 
+  private volatile @Nullable ObjLongConsumer<FairKey> cpuMeter;
+
   /// Creates a pool of `size` regular threads that queues up to `queueBound` tasks per lane.
   public FairPool(Threads threads, String name, int size, int queueBound) {
     this(threads, name, size, queueBound, /* remoteWaits= */ 0, SPARES_PER_TENANT);
@@ -114,6 +117,13 @@ public final class FairPool implements AutoCloseable {
     this.source = threads;
     this.queueBound = queueBound;
     this.sparesPerTenant = sparesPerTenant;
+  }
+
+  /// Passes the key and the CPU nanoseconds of each later task to `meter`, whether or not the task
+  /// succeeds. `meter` must neither block nor throw. Returns this pool.
+  public FairPool metered(ObjLongConsumer<FairKey> meter) {
+    cpuMeter = meter;
+    return this;
   }
 
   /// Runs `body` exactly once. If it is cancelled while queued, it runs immediately on the
@@ -225,7 +235,7 @@ public final class FairPool implements AutoCloseable {
           registration.close();
         }
         try {
-          task.body.run();
+          run(task);
         } finally {
           task = next(workers, task.key);
         }
@@ -233,6 +243,18 @@ public final class FairPool implements AutoCloseable {
     } finally {
       if (task != null) {
         start(workers, task); // Its predecessor threw, which the underlying pool reports.
+      }
+    }
+  }
+
+  private void run(Task task) {
+    ObjLongConsumer<FairKey> meter = cpuMeter;
+    long startNanos = meter == null ? 0 : source.cpuNanos();
+    try {
+      task.body.run();
+    } finally {
+      if (meter != null) {
+        meter.accept(task.key, source.cpuNanos() - startNanos);
       }
     }
   }

@@ -56,6 +56,24 @@ class FairPoolTest {
   }
 
   @Test
+  void meterGetsTheCpuTimeOfATaskThatFails() {
+    CompletableFuture<Long> charged = new CompletableFuture<>();
+    pool.metered((key, nanos) -> charged.complete(key.lane().equals("busy") ? nanos : 0))
+        .execute(
+            FairKey.of("busy"),
+            Cancellation.NONE,
+            () -> {
+              long endNanos = threads.cpuNanos() + 1_000_000;
+              while (threads.cpuNanos() < endNanos) {
+                Thread.onSpinWait();
+              }
+              throw new IllegalStateException("failed after its work");
+            });
+
+    assertThat(charged).succeedsWithin(TIMEOUT).matches(nanos -> nanos >= 1_000_000);
+  }
+
+  @Test
   void runsOtherTasksOnlyWhileOneWaitsForTheDisk() {
     CompletableFuture<Boolean> miss = new CompletableFuture<>();
     CompletableFuture<Boolean> read = new CompletableFuture<>();

@@ -6,6 +6,7 @@ import static io.elanus.frontend.rest.convert.RestJson.NODES;
 import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Clock;
 import io.elanus.base.trace.Span;
@@ -37,6 +38,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -151,7 +153,8 @@ public final class RestHandler implements HttpHandler.Admitting {
     }
     Operation operation = findOperation(head.method(), head.path());
     RestCall bodiless = toRestCall(head, NODES.objectNode(), user);
-    return precheck(bodiless.withOperation(operation))
+    RestCall identified = bodiless.withOperation(operation);
+    return countError(identified, () -> precheck(identified).thenApply(_ -> admitted))
         .handle((_, failure) -> failure == null ? admitted : denial(bodiless, failure));
   }
 
@@ -215,13 +218,26 @@ public final class RestHandler implements HttpHandler.Admitting {
   /// Wraps `handler` so that the context carries the user and `operation` for the proxy to
   /// authorize and count.
   private RouteHandler withCaller(Operation operation, RouteHandler handler) {
-    if (!proxy.authenticator().isAuthenticationRequired()) {
-      return call -> handler.handle(call.withOperation(operation));
-    }
+    boolean hasLogins = proxy.authenticator().isAuthenticationRequired();
     return call -> {
       RestCall identified = call.withOperation(operation);
-      return precheck(identified).thenCompose(_ -> handler.handle(identified));
+      return countError(
+          identified,
+          () ->
+              hasLogins
+                  ? precheck(identified).thenCompose(_ -> handler.handle(identified))
+                  : handler.handle(identified));
     };
+  }
+
+  private static <T> CompletableFuture<T> countError(
+      RestCall call, Supplier<CompletableFuture<T>> work) {
+    return Futures.call(work)
+        .whenComplete((_, failure) -> {
+          if (failure != null) {
+            call.context().caller().account().failed(failure);
+          }
+        });
   }
 
   private @Nullable RouteHandler findHandler(String method, String path) {

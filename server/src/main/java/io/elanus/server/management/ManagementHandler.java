@@ -3,6 +3,7 @@ package io.elanus.server.management;
 import io.elanus.base.error.DbException;
 import io.elanus.role.proxy.api.SampledRecall;
 import io.elanus.role.proxy.api.SlowQuery;
+import io.elanus.role.proxy.api.Visibility;
 import io.elanus.server.management.NodeState.Broadcast;
 import io.elanus.server.management.NodeState.Channel;
 import io.elanus.server.management.NodeState.Lock;
@@ -31,9 +32,10 @@ import org.jspecify.annotations.Nullable;
 /// | `/livez` | whether the process can continue without a restart |
 /// | `/readyz` | whether it should receive requests |
 /// | `/healthz` | whether it is ready, and the stores and roles that it depends on work |
-/// | `/metrics` | Prometheus metrics |
+/// | `/metrics` | Prometheus metrics, with names only through [#metricsWithNames] |
 /// | `/log/level` | the log level, which PUT changes |
-/// | `/api/v1/_cluster/slow_query` | the recent slow reads of this proxy |
+/// | `/api/v1/_cluster/slow_query` | the recent slow requests of this proxy |
+/// | `/api/v1/_cluster/usage` | the busiest collections and users of all processes |
 /// | `/api/v1/_cluster/recall` | the recall that this proxy has sampled |
 /// | `/api/v1/_console/views/*` | cluster-wide state for the [Console] |
 /// | `/api/v1/_cluster/info` | [NodeState] as JSON |
@@ -80,8 +82,11 @@ public final class ManagementHandler implements HttpHandler {
     /// Returns the current node id.
     long nodeId();
 
-    /// Returns the recent slow reads of this process's proxy, newest first.
+    /// Returns the recent slow requests of this process's proxy, newest first.
     List<SlowQuery> slowQueries();
+
+    /// Returns the reports of the usage by collection and user.
+    UsageReports usage();
 
     /// Returns the recall that this process's proxy has measured for each collection.
     List<SampledRecall> sampledRecalls();
@@ -113,13 +118,20 @@ public final class ManagementHandler implements HttpHandler {
 
   private static final String VIEWS = "/api/v1/_console/views/";
 
+  static final String USAGE = "/api/v1/_cluster/usage";
+
   static final int MAX_RENDERED_PAGES = 16;
 
   private final Semaphore renderPermits = new Semaphore(MAX_RENDERED_PAGES);
+
+  /// Separate, because any user can ask for the usage, and must not lock operators out.
+  private final Semaphore usagePermits = new Semaphore(MAX_RENDERED_PAGES);
+
   private final Sources sources;
   private final MetricsExporter metrics;
   private final Executor blocking;
   private final SharedReply metricsPage;
+  private final SharedReply namedMetricsPage;
   private final SharedReply infoPage;
 
   /// Creates the handler.
@@ -129,14 +141,21 @@ public final class ManagementHandler implements HttpHandler {
     this.sources = sources;
     this.metrics = metrics;
     this.blocking = blocking;
-    this.metricsPage = new SharedReply(() -> CompletableFuture.supplyAsync(this::scrape, blocking));
+    this.metricsPage = new SharedReply(() -> scrape().thenApply(ManagementHandler::metricsReply));
+    this.namedMetricsPage = new SharedReply(this::scrapeWithNames);
     this.infoPage =
         new SharedReply(
             () -> status().thenApply(state -> HttpReply.json(200, WireJson.write(state))));
   }
 
+  /// Serves a caller who may see no user and no collection's usage.
   @Override
   public CompletableFuture<HttpReply> handle(HttpCall call) {
+    return handle(call, new Visibility((_, _) -> false, _ -> false));
+  }
+
+  /// Serves a caller who may open the path, and omits the names that are not `visible`.
+  CompletableFuture<HttpReply> handle(HttpCall call, Visibility visible) {
     if (call.path().equals("/log/level")) {
       return completed(() -> logLevel(call));
     }
@@ -152,8 +171,8 @@ public final class ManagementHandler implements HttpHandler {
       case "/api/v1/health" -> completed(this::apiHealth);
       case "/livez" -> completed(this::liveness);
       case "/metrics", "/metrics_default" -> metricsPage.get();
-      case "/api/v1/_cluster/slow_query" ->
-          completed(() -> HttpReply.json(200, WireJson.write(sources.slowQueries())));
+      case "/api/v1/_cluster/slow_query" -> completed(() -> slowQueries(visible));
+      case USAGE -> limited(usagePermits, () -> usage(visible));
       case "/api/v1/_cluster/recall" ->
           completed(() -> HttpReply.json(200, WireJson.write(sources.sampledRecalls())));
       case "/api/v1/_cluster/info" -> infoPage.get();
@@ -166,6 +185,33 @@ public final class ManagementHandler implements HttpHandler {
       case "/api/v1/_cluster/channels" -> cluster(Cluster::channels);
       default -> completed(() -> HttpReply.text(404, "not found"));
     };
+  }
+
+  /// Returns the metrics with the series that name collections and users.
+  CompletableFuture<HttpReply> metricsWithNames() {
+    return namedMetricsPage.get();
+  }
+
+  private HttpReply slowQueries(Visibility visible) {
+    return HttpReply.json(
+        200,
+        WireJson.write(
+            sources.slowQueries().stream().map(each -> each.visibleTo(visible)).toList()));
+  }
+
+  private CompletableFuture<HttpReply> usage(Visibility visible) {
+    return sources
+        .usage()
+        .report()
+        .handleAsync(
+            (report, failure) ->
+                failure == null
+                    ? HttpReply.json(200, WireJson.write(report.visibleTo(visible)))
+                    : HttpReply.text(
+                        503,
+                        "the usage needs an active coordinator: "
+                            + WireStatus.classify(failure).getMessage()),
+            blocking);
   }
 
   /// Responds with the result of `query` on the active coordinator. Other processes return 503,
@@ -194,14 +240,19 @@ public final class ManagementHandler implements HttpHandler {
   /// Renders a page unless too many are in progress. Each takes memory in proportion to the catalog
   /// and a place in the coordinator's mailbox.
   private CompletableFuture<HttpReply> limited(Supplier<CompletableFuture<HttpReply>> page) {
-    if (!renderPermits.tryAcquire()) {
+    return limited(renderPermits, page);
+  }
+
+  private static CompletableFuture<HttpReply> limited(
+      Semaphore permits, Supplier<CompletableFuture<HttpReply>> page) {
+    if (!permits.tryAcquire()) {
       return completed(() ->
           HttpReply.text(503, "too many concurrent requests for the cluster's state")
               .withHeaders(Map.of("Retry-After", "1")));
     }
     return CompletableFuture.completedFuture(page)
         .thenCompose(Supplier::get)
-        .whenComplete((_, _) -> renderPermits.release());
+        .whenComplete((_, _) -> permits.release());
   }
 
   private static CompletableFuture<HttpReply> completed(Supplier<HttpReply> response) {
@@ -274,13 +325,23 @@ public final class ManagementHandler implements HttpHandler {
     return HttpReply.text(status, state);
   }
 
-  private HttpReply scrape() {
+  private CompletableFuture<String> scrape() {
+    return CompletableFuture.supplyAsync(() -> metrics.scrape(sources.nodeId()), blocking);
+  }
 
+  private CompletableFuture<HttpReply> scrapeWithNames() {
+    return sources
+        .usage()
+        .series(sources.nodeId(), /* withSizes= */ sources.cluster() != null)
+        .thenCombine(scrape(), (series, page) -> metricsReply(series.mergeInto(page)));
+  }
+
+  private static HttpReply metricsReply(String page) {
     return new HttpReply(
         200,
         "text/plain; version=0.0.4; charset=utf-8",
         Map.of(),
-        metrics.scrape(sources.nodeId()).getBytes(StandardCharsets.UTF_8));
+        page.getBytes(StandardCharsets.UTF_8));
   }
 
   /// Runs off the event loop because it visits every collection.

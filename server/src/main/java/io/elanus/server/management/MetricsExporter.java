@@ -1,5 +1,6 @@
 package io.elanus.server.management;
 
+import io.elanus.role.proxy.usage.UsageLedger;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.config.MeterFilter;
@@ -12,7 +13,6 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.DoubleStream;
 
 /// Owns the meters of a process and renders them in the Prometheus text format. Every timer is a
 /// histogram.
@@ -29,14 +29,7 @@ import java.util.stream.DoubleStream;
 ///
 /// Thread-safe.
 public final class MetricsExporter implements AutoCloseable {
-  /// Milvus's bucket bounds, from 0.1 ms to 131 s, and three more for background tasks.
-  private static final double[] BUCKETS_NANOS =
-      DoubleStream.concat(
-              DoubleStream.of(0.1, 0.25, 0.5, 500_000, 1_000_000, 3_600_000),
-              DoubleStream.iterate(1, ms -> 2 * ms).limit(18))
-          .map(ms -> ms * 1e6)
-          .sorted()
-          .toArray();
+  private static final double[] BUCKETS_NANOS = UsageLedger.latencyBoundsNanos();
 
   /// The groups are a comment's prefix, the name, the labels and the rest.
   private static final Pattern MILVUS_LINE =

@@ -152,7 +152,12 @@ public final class ClusterNode extends ServerNode {
     runtime.openManagementPort(
         new NodeStateCollector(
             new NodeStateCollector.NodeDescriptor(
-                runtime, roles, stores, proxy, process.leader().client(NodeService.class)),
+                runtime,
+                roles,
+                stores,
+                proxy,
+                process.leader().client(NodeService.class),
+                survey::processes),
             status,
             survey::run,
             threads.clock()),

@@ -413,6 +413,7 @@ public final class ClusterProcess implements AutoCloseable {
                     host.metrics(),
                     models,
                     host.memory(),
+                    host.usage(),
                     quotaPeers(),
                     storage.hasSlowWal()),
                 settings.proxy()));

@@ -15,6 +15,7 @@ import io.elanus.engine.storage.cache.BlockCache;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.data.DataNode;
+import io.elanus.role.proxy.usage.UsageLedger;
 import io.elanus.role.streaming.StreamingDeps;
 import io.elanus.role.streaming.StreamingNode;
 import io.elanus.server.config.NodeSettings;
@@ -35,7 +36,8 @@ public record Host(
     Tracer tracer,
     MemoryBudget memory,
     ReplicationConnector peers,
-    UnaryOperator<Embedder> embedders) {
+    UnaryOperator<Embedder> embedders,
+    UsageLedger usage) {
   private static final int SEARCH_QUEUE_CAPACITY = 16_384;
 
   /// Creates the services of a process that cannot reach other clusters.
@@ -54,7 +56,8 @@ public record Host(
         tracer,
         memory,
         ReplicationConnector.NONE,
-        UnaryOperator.identity());
+        UnaryOperator.identity(),
+        new UsageLedger(threads.clock()));
   }
 
   /// Creates such a host without tracing or a memory limit.
@@ -96,12 +99,13 @@ public record Host(
   FairPool newSearchPool(boolean remoteSegments) {
     int maxWaiting = remoteSegments ? BlockCache.MAX_WAITING_THREADS : 0;
     return new FairPool(
-        threads,
-        "query/search",
-        threads.cores(),
-        SEARCH_QUEUE_CAPACITY,
-        maxWaiting,
-        FairPool.SPARES_PER_TENANT);
+            threads,
+            "query/search",
+            threads.cores(),
+            SEARCH_QUEUE_CAPACITY,
+            maxWaiting,
+            FairPool.SPARES_PER_TENANT)
+        .metered(usage::recordTask);
   }
 
   InferenceRuntime newModels(NodeSettings settings, @Nullable SharedModels shared) {

@@ -22,6 +22,7 @@ import io.elanus.server.management.NodeState.Index;
 import io.elanus.server.management.NodeState.Lock;
 import io.elanus.server.management.NodeState.Memory;
 import io.elanus.server.management.NodeState.Server;
+import io.elanus.server.management.UsageReports;
 import io.elanus.server.status.BuildVersion;
 import io.elanus.server.status.ClusterView;
 import io.elanus.server.status.NodeStatus;
@@ -56,6 +57,7 @@ final class NodeStateCollector implements ManagementHandler.Sources {
   private final Clock clock;
   private final NodeStatus status;
   private final Supplier<CompletableFuture<List<NodeReport>>> reports;
+  private final UsageReports usage;
   private final long startedNanos;
 
   /// Identifies the process.
@@ -63,12 +65,14 @@ final class NodeStateCollector implements ManagementHandler.Sources {
   /// @param data a description of the storage location
   /// @param proxy the process's proxy, or null
   /// @param coordinator reaches the process of the active coordinator
+  /// @param processes returns all live processes, including this one
   record NodeDescriptor(
       ServerRuntime runtime,
       List<Role> roles,
       String data,
       @Nullable ProxyNode proxy,
-      NodeService coordinator) {
+      NodeService coordinator,
+      Supplier<List<NodeService>> processes) {
     NodeDescriptor {
       roles = List.copyOf(roles);
     }
@@ -83,6 +87,9 @@ final class NodeStateCollector implements ManagementHandler.Sources {
     this.node = node;
     this.status = status;
     this.clock = clock;
+    this.usage =
+        new UsageReports(
+            node.runtime().usage(), node.coordinator(), node.processes(), node.runtime().threads());
     this.startedNanos = clock.nanoTime();
   }
 
@@ -167,6 +174,11 @@ final class NodeStateCollector implements ManagementHandler.Sources {
   public List<SlowQuery> slowQueries() {
     ProxyNode proxy = node.proxy();
     return proxy == null ? List.of() : proxy.slowQueries();
+  }
+
+  @Override
+  public UsageReports usage() {
+    return usage;
   }
 
   @Override

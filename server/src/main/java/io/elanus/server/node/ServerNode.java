@@ -50,7 +50,12 @@ public abstract sealed class ServerNode implements AutoCloseable
   final NodeReporter newReporter(NodeStatus status, List<Role> roles, Supplier<String> address) {
     Threads threads = runtime.threads();
     return new NodeReporter(
-        status, roles, address, threads.blocking("server/report"), threads.clock());
+        status,
+        roles,
+        address,
+        runtime.usage(),
+        threads.blocking("server/report"),
+        threads.clock());
   }
 
   /// Returns the URI for clients, such as `http://127.0.0.1:19530`.

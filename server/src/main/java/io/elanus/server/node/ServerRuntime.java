@@ -3,6 +3,7 @@ package io.elanus.server.node;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FaultHandler;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
@@ -25,6 +26,7 @@ import io.elanus.frontend.log.LogQueue;
 import io.elanus.frontend.rest.RestHandler;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.usage.UsageLedger;
 import io.elanus.server.cluster.HealthReport.State;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
@@ -93,6 +95,7 @@ final class ServerRuntime implements AutoCloseable {
   private final Tracer tracer;
   private final MemoryBudget memory;
   private final SteadyClock clock;
+  private final UsageLedger usage;
   private final ListenAddress clients;
   private final ListenAddress management;
 
@@ -133,6 +136,7 @@ final class ServerRuntime implements AutoCloseable {
             SystemClock.INSTANCE,
             () -> SystemClock.uptimeMs().orElse(0),
             SystemClock.uptimeMs().isPresent() ? settings.server().stepProbation() : Duration.ZERO);
+    this.usage = new UsageLedger(clock);
     Gauge.builder("elanus_clock_step_seconds", clock, each -> each.aheadMs() / 1000.0)
         .description(
             "Size of a forward step of the system clock that the process does not follow yet")
@@ -247,7 +251,11 @@ final class ServerRuntime implements AutoCloseable {
                 new GrpcReplicationConnector(
                     loops(), threads().clock(), settings.replicationTls()));
     return new Host(
-        threads(), rng, faults, metrics(), tracer, memory, peers, UnaryOperator.identity());
+        threads(), rng, faults, metrics(), tracer, memory, peers, UnaryOperator.identity(), usage);
+  }
+
+  UsageLedger usage() {
+    return usage;
   }
 
   Admission admission(Function<Object, Executor> largeRequestExecutors) {
@@ -383,7 +391,9 @@ final class ServerRuntime implements AutoCloseable {
     Executor blocking = threads().blocking("server/management");
     ManagementAuthentication pages =
         new ManagementAuthentication(
-            authenticator, new ManagementHandler(sources, metrics, blocking));
+            authenticator,
+            new ManagementHandler(sources, metrics, blocking),
+            Scheduler.on(threads(), blocking));
     HttpHandler handler =
         browserGuard(
                 management,

@@ -138,7 +138,12 @@ public final class StandaloneNode extends ServerNode {
     runtime.openManagementPort(
         new NodeStateCollector(
             new NodeStateCollector.NodeDescriptor(
-                runtime, List.of(Role.values()), data, roles.proxy(), reporter),
+                runtime,
+                List.of(Role.values()),
+                data,
+                roles.proxy(),
+                reporter,
+                () -> List.of(reporter)),
             status,
             reports,
             threads.clock()),

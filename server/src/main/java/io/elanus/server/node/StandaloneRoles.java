@@ -178,7 +178,7 @@ public final class StandaloneRoles implements AutoCloseable {
             delegatorRegistry,
             coordinator.replication()),
         new ProxyNode.Environment(
-            host.threads(), host.rng(), host.metrics(), models, host.memory()),
+            host.threads(), host.rng(), host.metrics(), models, host.memory(), host.usage()),
         settings.proxy());
   }
 

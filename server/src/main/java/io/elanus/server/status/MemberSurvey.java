@@ -71,6 +71,11 @@ public final class MemberSurvey {
     return latest.copy();
   }
 
+  /// Returns a client for each member.
+  public List<NodeService> processes() {
+    return members.all().stream().map(each -> members.connect(each, NodeService.class)).toList();
+  }
+
   private CompletableFuture<Optional<NodeReport>> describe(CallContext context, Member member) {
     return members
         .connect(member, NodeService.class)

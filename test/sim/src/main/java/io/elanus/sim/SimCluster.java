@@ -11,6 +11,7 @@ import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.node.ProxyNode;
+import io.elanus.role.proxy.usage.UsageLedger;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session;
 import io.elanus.server.config.NodeSettings;
@@ -252,7 +253,8 @@ final class SimCluster implements Deployment {
                 Tracer.NONE,
                 MemoryBudget.unlimited(),
                 identity.peers().apply(machine),
-                _ -> SimModel.INSTANCE),
+                _ -> SimModel.INSTANCE,
+                new UsageLedger(machine.clock())),
             storage,
             slot.isUpgraded ? upgradedSettings() : settings,
             id,

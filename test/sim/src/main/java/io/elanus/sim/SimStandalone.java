@@ -10,6 +10,7 @@ import io.elanus.engine.log.embedded.EmbeddedWalOptions;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.usage.UsageLedger;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.node.Host;
 import io.elanus.server.node.StandaloneRoles;
@@ -103,7 +104,8 @@ final class SimStandalone implements Deployment {
                 Tracer.NONE,
                 MemoryBudget.unlimited(),
                 identity.peers().apply(started),
-                _ -> SimModel.INSTANCE),
+                _ -> SimModel.INSTANCE,
+                new UsageLedger(started.clock())),
             new OpenStorageBackends(
                 new SimMetaStore(storeOf(started), scheduler, network, started, mutation),
                 new EmbeddedWal(disk, started, walOptions),

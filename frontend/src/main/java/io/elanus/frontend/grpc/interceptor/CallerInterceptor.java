@@ -52,6 +52,7 @@ public final class CallerInterceptor implements ServerInterceptor {
                 gate.admit(caller.user());
                 return Contexts.interceptCall(scope, call, headers, next);
               }
+              caller.account().failed(failure);
               return GuardedListener.close(call, toGrpcStatus(failure));
             }));
   }

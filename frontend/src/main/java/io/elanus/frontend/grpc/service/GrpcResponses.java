@@ -47,6 +47,9 @@ final class GrpcResponses {
     CallResources resources = CallResources.current();
     CompletableFuture<R> future = Futures.call(operation);
     future.whenComplete((result, failure) -> {
+      if (failure != null) {
+        context.caller().account().failed(failure);
+      }
       if (failure != null && PermissionDenied.isCauseOf(failure)) {
         observer.onError(CallerInterceptor.toGrpcStatus(failure).asRuntimeException());
         return;

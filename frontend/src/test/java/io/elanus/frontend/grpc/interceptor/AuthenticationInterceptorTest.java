@@ -8,6 +8,7 @@ import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.ManagementAccess;
 import io.elanus.role.proxy.api.Peer;
+import io.elanus.role.proxy.api.Visibility;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.proto.milvus.ListCredUsersRequest;
 import io.elanus.wire.proto.milvus.ListCredUsersResponse;
@@ -50,6 +51,11 @@ class AuthenticationInterceptorTest {
         @Override
         public CompletableFuture<ManagementAccess> managementAccess(
             CallContext context, String user) {
+          throw new AssertionError();
+        }
+
+        @Override
+        public CompletableFuture<Visibility> visibility(CallContext context, String user) {
           throw new AssertionError();
         }
 

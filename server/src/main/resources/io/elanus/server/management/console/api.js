@@ -69,10 +69,10 @@ export const call = (route, request = {}) => get(BASE + 'rest/' + route, JSON.st
 /** Calls a route of the REST API and returns its `data`. */
 export const rest = async (route, request) => (await call(route, request)).data;
 
-/** Returns the samples of /metrics as a Map from each name to a list of {labels, value}. */
+/** Returns the totals of /metrics as a Map from each name to a list of {labels, value}. */
 export async function metrics() {
   const series = new Map();
-  for (const [, name, labels, value] of (await fetchText('/metrics')).matchAll(/^(\w+)(?:\{(.*)\})? (\S+)$/gm)) {
+  for (const [, name, labels, value] of (await fetchText('/metrics?names=false')).matchAll(/^(\w+)(?:\{(.*)\})? (\S+)$/gm)) {
     const pairs = [...(labels ?? '').matchAll(/(\w+)="((?:[^"\\]|\\.)*)"/g)].map(match => match.slice(1));
     if (!series.has(name)) series.set(name, []);
     series.get(name).push({labels: Object.fromEntries(pairs), value: Number(value)});

@@ -11,14 +11,16 @@ import {Collections} from './views/collections.js';
 import {Jobs} from './views/jobs.js';
 import {Overview, Sampler} from './views/overview.js';
 import {Search} from './views/search.js';
+import {Usage} from './views/usage.js';
 
-// `needs` is "monitor" for the state of the whole cluster, and "data" for the REST API.
+// `needs` is "monitor" for the state of the whole cluster, "data" for the REST API, and "login" for what any user may read.
 const VIEWS = new Map(Object.entries({
   collections: {title: 'Collections', component: Collections, needs: 'data'},
   collection: {title: 'Collection', component: Collection, needs: 'data', parent: 'collections'},
   search: {title: 'Search', component: Search, needs: 'data'},
   jobs: {title: 'Jobs', component: Jobs, needs: 'data'},
   api: {title: 'REST API', component: ApiDocs, needs: 'data'},
+  usage: {title: 'Usage', component: Usage, needs: 'login'},
   overview: {title: 'Overview', component: Overview, needs: 'monitor'},
   cluster: {title: 'Cluster', component: Cluster, needs: 'monitor'},
   broadcasts: {title: 'Broadcasts', component: Broadcasts, needs: 'monitor'},
@@ -40,7 +42,7 @@ function useRoute() {
 /** Returns why the user cannot open a view, or null. */
 function obstacle(view, session) {
   if (view.needs === 'data') return session.dataUnavailable;
-  return session.monitor ? null : 'This view requires the admin role or the Query privilege on all collections of all databases.';
+  return session.monitor || view.needs === 'login' ? null : 'This view requires the admin role or the Query privilege on all collections of all databases.';
 }
 
 function Login({onSignedIn}) {
@@ -95,7 +97,7 @@ function Shell({session, onSignOut}) {
       <nav aria-label="Views">
         <button class="skip" onClick=${() => main.current.focus()}>Skip to content</button>
         <div class="brand"><img src="/webui/icon.svg" alt="" /> Elanus</div>
-        ${links('data')}
+        ${links('data')}${links('login')}
         ${session.monitor && html`<span class="group">Operations</span>${links('monitor')}`}
         <footer>
           ${session.user && html`<span>${session.user}</span><button onClick=${onSignOut}>Sign out</button>`}

@@ -23,6 +23,7 @@ public final class Caller {
   private final Operation operation;
   private final String database;
   private final Map<Name, Long> bindings = new ConcurrentHashMap<>(4);
+  private final RequestAccount account;
 
   /// A collection name or alias; with a null `collection`, the name of the database itself.
   public record Name(String database, @Nullable String collection) {}
@@ -31,6 +32,11 @@ public final class Caller {
   ///
   /// @param database the database that the client is connected to
   public Caller(String user, Operation operation, String database) {
+    this(user, operation, database, new RequestAccount());
+  }
+
+  private Caller(String user, Operation operation, String database, RequestAccount account) {
+    this.account = account;
     this.user = user;
     this.operation = operation;
     this.database = database;
@@ -47,6 +53,11 @@ public final class Caller {
 
   public String database() {
     return database;
+  }
+
+  /// Returns the account of the request. [#NONE] is shared, so it has a new one each time.
+  public RequestAccount account() {
+    return equals(NONE) ? new RequestAccount() : account;
   }
 
   /// Records an authorized resolution. The first binding of a name is final.
@@ -69,6 +80,6 @@ public final class Caller {
 
   /// Returns the same caller without bindings, to authorize a request from scratch.
   public Caller unbound() {
-    return new Caller(user, operation, database);
+    return new Caller(user, operation, database, account());
   }
 }

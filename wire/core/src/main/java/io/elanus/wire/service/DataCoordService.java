@@ -160,8 +160,9 @@ public interface DataCoordService {
   /// @param collectionId the owning collection
   /// @param partitionId the measured partition
   /// @param bytes the total size of its flushed segments
+  /// @param rows their rows, including deleted ones
   record StoredSize(
-      String database, CollectionId collectionId, PartitionId partitionId, long bytes) {}
+      String database, CollectionId collectionId, PartitionId partitionId, long bytes, long rows) {}
 
   /// Requests a flush of every shard of the collection `collectionId`.
   record FlushCollection(CollectionId collectionId) {}

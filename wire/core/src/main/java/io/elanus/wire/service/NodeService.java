@@ -1,5 +1,6 @@
 package io.elanus.wire.service;
 
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -14,6 +15,63 @@ public interface NodeService {
   /// Returns cluster-wide state for the console. Fails with `SERVICE_NOT_READY` unless the process
   /// is the active coordinator, and with `PARAMETER_INVALID` for an unknown view.
   CompletableFuture<Inspection> inspect(CallContext context, Inspect request);
+
+  /// Returns the recent usage of this process.
+  CompletableFuture<RecentUsage> usage(CallContext context, ListUsage request);
+
+  /// Looks up the collections and users to which usage was charged. Fails with `SERVICE_NOT_READY`
+  /// unless the process is the active coordinator.
+  CompletableFuture<Identities> identify(CallContext context, Identify request);
+
+  /// Requests a [RecentUsage].
+  record ListUsage() {}
+
+  /// The `total` usage of a process, and that of its busiest `collections` and `users`.
+  record RecentUsage(Usage total, List<CollectionUsage> collections, List<UserUsage> users) {}
+
+  /// The `usage` of the collection `id`.
+  record CollectionUsage(CollectionId id, Usage usage) {}
+
+  /// The `usage` of a `user`.
+  record UserUsage(String user, Usage usage) {}
+
+  /// Amounts per second.
+  ///
+  /// @param requests the finished requests of clients
+  /// @param errors those that failed, were invalid or were denied
+  /// @param latencySeconds their summed latency
+  /// @param cpuSeconds their CPU time, which is the number of cores that they keep busy
+  record Usage(double requests, double errors, double latencySeconds, double cpuSeconds) {
+    public static final Usage NONE = new Usage(0, 0, 0, 0);
+
+    public Usage plus(Usage other) {
+      return new Usage(
+          requests + other.requests,
+          errors + other.errors,
+          latencySeconds + other.latencySeconds,
+          cpuSeconds + other.cpuSeconds);
+    }
+  }
+
+  /// Asks which `collections` and `users` exist. All sizes are 0 unless `withSizes`, which visits
+  /// every segment.
+  record Identify(List<CollectionId> collections, List<String> users, boolean withSizes) {}
+
+  /// The requested `collections` and `users` that exist.
+  ///
+  /// @param largest the collections with the most bytes, up to a limit
+  /// @param totalRows the rows of all collections
+  /// @param totalBytes the bytes of all collections
+  record Identities(
+      List<CollectionSize> collections,
+      List<String> users,
+      List<CollectionSize> largest,
+      long totalRows,
+      long totalBytes) {}
+
+  /// The collection `id`, called `name` in `database`, with the `rows` and `bytes` of its flushed
+  /// segments. They include deleted rows until a compaction.
+  record CollectionSize(CollectionId id, String database, String name, long rows, long bytes) {}
 
   /// Requests the state that the console's `view` shows.
   record Inspect(String view) {}

@@ -103,18 +103,21 @@ public final class CollectionSegments {
     return records.values().stream().filter(SegmentRecord::isLive).toList();
   }
 
-  /// Returns the size in bytes of the live segments of each partition.
+  /// Returns the size of the live segments of each partition.
   ///
   /// @param database the name of the collection's database, which is copied to the result
   public List<StoredSize> sizes(String database) {
-    TreeMap<PartitionId, Long> bytes = new TreeMap<>();
+    TreeMap<PartitionId, StoredSize> sizes = new TreeMap<>();
     for (SegmentRecord record : live()) {
-      bytes.merge(
-          record.meta().location().partitionId(), record.meta().stats().sizeBytes(), Long::sum);
+      PartitionId partition = record.meta().location().partitionId();
+      var stats = record.meta().stats();
+      sizes.merge(
+          partition,
+          new StoredSize(database, id, partition, stats.sizeBytes(), stats.rows()),
+          (a, b) ->
+              new StoredSize(database, id, partition, a.bytes() + b.bytes(), a.rows() + b.rows()));
     }
-    return bytes.entrySet().stream()
-        .map(entry -> new StoredSize(database, id, entry.getKey(), entry.getValue()))
-        .toList();
+    return List.copyOf(sizes.values());
   }
 
   /// Returns the records of one shard in any state, in order of id.

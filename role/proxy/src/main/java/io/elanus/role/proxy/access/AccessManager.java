@@ -8,6 +8,7 @@ import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.ManagementAccess;
 import io.elanus.role.proxy.api.Peer;
 import io.elanus.role.proxy.api.UserUpdate;
+import io.elanus.role.proxy.api.Visibility;
 import io.elanus.role.proxy.cache.CollectionCache;
 import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.wire.meta.UserMeta;
@@ -217,6 +218,11 @@ public final class AccessManager implements Authenticator, AutoCloseable {
   @Override
   public CompletableFuture<ManagementAccess> managementAccess(CallContext context, String user) {
     return users.get(context).thenApply(snapshot -> snapshot.managementAccess(user, config));
+  }
+
+  @Override
+  public CompletableFuture<Visibility> visibility(CallContext context, String user) {
+    return users.get(context).thenApply(snapshot -> snapshot.visibility(user, config));
   }
 
   @Override

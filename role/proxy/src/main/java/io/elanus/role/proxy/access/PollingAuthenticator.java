@@ -8,6 +8,7 @@ import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.ManagementAccess;
 import io.elanus.role.proxy.api.Peer;
+import io.elanus.role.proxy.api.Visibility;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -53,6 +54,11 @@ public final class PollingAuthenticator implements Authenticator, AutoCloseable 
   @Override
   public CompletableFuture<ManagementAccess> managementAccess(CallContext context, String user) {
     return snapshot(context).thenApply(snapshot -> snapshot.managementAccess(user, config));
+  }
+
+  @Override
+  public CompletableFuture<Visibility> visibility(CallContext context, String user) {
+    return snapshot(context).thenApply(snapshot -> snapshot.visibility(user, config));
   }
 
   @Override

@@ -5,6 +5,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.ManagementAccess;
 import io.elanus.role.proxy.api.Peer;
+import io.elanus.role.proxy.api.Visibility;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.meta.CollectionMeta;
@@ -89,6 +90,21 @@ final class RbacSnapshot {
       }
     }
     return false;
+  }
+
+  /// Shows a user what the client port would: the collections whose sizes it may list, itself, and
+  /// the users that it may describe.
+  Visibility visibility(String name, AccessConfig config) {
+    if (managementAccess(name, config) == ManagementAccess.ADMIN) {
+      return Visibility.ALL;
+    }
+    EffectivePrivileges privileges = privilegesOf(name);
+    return new Visibility(
+        (database, collection) ->
+            privileges.discloses(Operation.GET_QUOTA_METRICS, database, collection),
+        user ->
+            user.equals(name)
+                || privileges.permits(Operation.SELECT_USER.privilege(), GrantMeta.ANY, user));
   }
 
   ManagementAccess managementAccess(String name, AccessConfig config) {

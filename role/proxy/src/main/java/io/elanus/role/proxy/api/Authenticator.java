@@ -21,6 +21,9 @@ public interface Authenticator {
   /// Returns what `user` may do on the management port.
   CompletableFuture<ManagementAccess> managementAccess(CallContext context, String user);
 
+  /// Returns the collections and users that the grants of `user` allow the management port to name.
+  CompletableFuture<Visibility> visibility(CallContext context, String user);
+
   /// Returns whether root can sign in with the publicly known default password. This is not a login
   /// attempt, so it is neither throttled nor counted.
   CompletableFuture<Boolean> acceptsPublicPassword(CallContext context);

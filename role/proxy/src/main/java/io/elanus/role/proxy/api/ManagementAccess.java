@@ -4,8 +4,8 @@ package io.elanus.role.proxy.api;
 public enum ManagementAccess {
   NONE,
 
-  /// May read the state of the cluster. That includes the filters of other users' slow reads, so it
-  /// requires the privilege to query every collection of every database.
+  /// May read the state of the cluster. That includes the filters of other users' slow requests, so
+  /// it requires the privilege to query every collection of every database.
   MONITOR,
 
   /// May also change the process, for example its log level.

@@ -74,6 +74,12 @@ public final class CollectionCache {
     return find(context, FindCollection.byName(database, name));
   }
 
+  /// Returns the id behind a name or alias if it is cached, and otherwise null.
+  public @Nullable CollectionId cachedId(String database, String name) {
+    CompletableFuture<CachedCollection> entry = entries.get(FindCollection.byName(database, name));
+    return (entry != null && entry.state() == Future.State.SUCCESS) ? entry.resultNow().id() : null;
+  }
+
   /// Returns the collection with an id. Fails with COLLECTION_NOT_FOUND if it does not exist.
   public CompletableFuture<CachedCollection> byId(CallContext context, CollectionId id) {
     return find(context, FindCollection.byId(id));

@@ -67,15 +67,21 @@ public record ProxyDeps(
 
   /// Resolves a collection name or alias. A name that was authorized resolves to the same
   /// collection for the rest of the request. An unknown name fails with DATABASE_NOT_FOUND or
-  /// COLLECTION_NOT_FOUND, marked as an input error.
+  /// COLLECTION_NOT_FOUND, marked as an input error. The request's usage is charged to the result.
   public CompletableFuture<CachedCollection> resolveCollection(
       CallContext context, String database, String name) {
     CompletableFuture<CachedCollection> found = resolve(context, database, name);
-    return found.isDone() && !found.isCompletedExceptionally()
-        ? found
-        : found.exceptionally(failure -> {
-          throw markUnknownNameAsInput(failure);
-        });
+    if (found.isDone() && !found.isCompletedExceptionally()) {
+      context.caller().account().chargeTo(found.join().id());
+      return found;
+    }
+    return found.handle((collection, failure) -> {
+      if (failure != null) {
+        throw markUnknownNameAsInput(failure);
+      }
+      context.caller().account().chargeTo(collection.id());
+      return collection;
+    });
   }
 
   private CompletableFuture<CachedCollection> resolve(

@@ -3,9 +3,17 @@ package io.elanus.role.proxy.node;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorType;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Clock;
+import io.elanus.role.proxy.api.PermissionDenied;
 import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.role.proxy.api.SlowQuery;
+import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.api.WriteResponse;
+import io.elanus.role.proxy.usage.Tally.Measure;
+import io.elanus.role.proxy.usage.UsageLedger;
+import io.elanus.role.proxy.usage.UsageLedger.Call;
+import io.elanus.wire.access.Caller;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadResponse;
@@ -24,40 +32,43 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// Records the `milvus_proxy_*` request metrics and writes the slow query log. Meters are
-/// registered once per operation and then looked up without locking.
+/// Records the totals of the `milvus_proxy_*` request metrics, charges requests to the
+/// [UsageLedger], and writes the slow query log. Meters are registered once per operation and then
+/// looked up without locking.
 ///
 /// Thread-safe.
 final class ProxyMetrics {
-  private static final List<Operation> READS =
-      List.of(Operation.SEARCH, Operation.HYBRID_SEARCH, Operation.QUERY);
-
   private final MeterRegistry registry;
+  private final Threads threads;
   private final Clock clock;
+  private final UsageLedger usage;
   private final Duration slowThreshold;
   private final SlowQueryLog slowQueries;
   private final Map<Operation, Timer> successLatencies = new EnumMap<>(Operation.class);
   private final ConcurrentMap<String, Meters> operations = new ConcurrentHashMap<>();
-  private final ConcurrentMap<String, Counter> rowCounters = new ConcurrentHashMap<>();
+  private final ConcurrentMap<Operation, Counter> rowCounters = new ConcurrentHashMap<>();
   private final Counter cacheHits;
   private final Counter cacheMisses;
 
-  ProxyMetrics(MeterRegistry registry, Clock clock, Duration slowThreshold) {
+  ProxyMetrics(MeterRegistry registry, Threads threads, UsageLedger usage, Duration slowThreshold) {
     this.registry = registry;
-    this.clock = clock;
+    this.threads = threads;
+    this.clock = threads.clock();
+    this.usage = usage;
     this.slowThreshold = slowThreshold;
     this.cacheHits = cacheCounter("hit");
     this.cacheMisses = cacheCounter("miss");
     this.slowQueries = new SlowQueryLog(clock);
-    for (Operation read : READS) {
+    for (Operation read : UsageLedger.READS) {
       registerSuccessLatency(read, "milvus_proxy_sq_latency", "query_type");
-      slowCounter(read);
     }
-    for (Operation write : List.of(Operation.INSERT, Operation.UPSERT, Operation.DELETE)) {
+    for (Operation write : UsageLedger.WRITES) {
       registerSuccessLatency(write, "milvus_proxy_mutation_latency", "msg_type");
     }
+    usage.expectRequests();
   }
 
   private void registerSuccessLatency(Operation operation, String name, String label) {
@@ -69,6 +80,7 @@ final class ProxyMetrics {
             .register(registry));
     // A series that starts at zero lets `rate` and `increase` see its first requests.
     meters(operation.wireName());
+    slowCounter(operation);
   }
 
   /// Returns Milvus's label value for a read or write, such as `hybrid_search`.
@@ -81,7 +93,7 @@ final class ProxyMetrics {
   }
 
   long successfulReads() {
-    return READS.stream().map(successLatencies::get).mapToLong(Timer::count).sum();
+    return UsageLedger.READS.stream().map(successLatencies::get).mapToLong(Timer::count).sum();
   }
 
   List<SlowQuery> slowQueries() {
@@ -146,29 +158,61 @@ final class ProxyMetrics {
   }
 
   /// Adds to a row counter such as `insert_vectors_count` or `search_vectors_count`.
-  void recordRows(String meter, long rows) {
+  private void recordRows(Operation operation, long rows) {
     if (rows > 0) {
       rowCounters
-          .computeIfAbsent(meter, name -> registry.counter("milvus_proxy_" + name))
+          .computeIfAbsent(
+              operation,
+              _ -> registry.counter("milvus_proxy_" + typeOf(operation) + "_vectors_count"))
           .increment((double) rows);
     }
+  }
+
+  /// Counts the error if the frontend ends the request with one.
+  void watchForError(CallContext context) {
+    Caller caller = context.caller();
+    caller
+        .account()
+        .onFailure(failure -> {
+          // The frontend has failed to convert the request or the response.
+          if (!caller.account().hasFailedCall() && !PermissionDenied.isCauseOf(failure)) {
+            meters(caller.operation().wireName()).total().increment();
+            recordFailure(
+                caller,
+                caller.operation(),
+                WireStatus.classify(failure),
+                Duration.ZERO,
+                /* cpuNanos= */ 0);
+          }
+          usage.recordError(caller);
+        });
   }
 
   /// Runs and measures an operation. A thrown exception becomes a failed future, and every failure
   /// is converted to a [DbException].
   <T> CompletableFuture<T> measure(
-      String operation, CallContext context, Supplier<CompletableFuture<T>> work) {
-    return measure(operation, context, work, (_, _, _) -> {});
+      Operation operation, CallContext context, Supplier<CompletableFuture<T>> work) {
+    return measure(operation, context, work, _ -> 0, /* details= */ null);
   }
 
-  /// Measures an insert, upsert or delete.
-  <T> CompletableFuture<T> measureWrite(
-      Operation operation, CallContext context, Supplier<CompletableFuture<T>> work) {
+  /// Measures an insert, upsert or delete, and logs it if it is slow.
+  CompletableFuture<WriteResponse> measureWrite(
+      Operation operation,
+      CallContext context,
+      WriteRequest request,
+      Supplier<CompletableFuture<WriteResponse>> work) {
+    ToLongFunction<WriteResponse> rows =
+        switch (request) {
+          case WriteRequest.Insert _ -> WriteResponse::inserted;
+          case WriteRequest.Upsert _ -> WriteResponse::upserted;
+          case WriteRequest.Delete _ -> WriteResponse::deleted;
+        };
     return measure(
-        operation.wireName(),
+        operation,
         context,
         work,
-        (elapsed, _, failure) -> recordSuccess(operation, elapsed, failure));
+        rows,
+        new SlowDetails<>(() -> SlowQueryLog.targetOf(request), /* longestWait= */ null));
   }
 
   /// Measures a read of `nq` query vectors, and logs it with its longest shard wait if it is slow.
@@ -180,58 +224,80 @@ final class ProxyMetrics {
       Function<T, ReadResponse.Wait> longestWait,
       Supplier<CompletableFuture<T>> work) {
     return measure(
-        operation.wireName(),
+        operation,
         context,
         work,
-        (elapsed, response, failure) -> {
-          recordSuccess(operation, elapsed, failure);
-          if (elapsed.compareTo(slowThreshold) > 0) {
-            slowCounter(operation).increment();
-            slowQueries.add(
-                operation.wireName(),
-                context,
-                SlowQueryLog.targetOf(target, nq),
-                elapsed,
-                response == null ? null : longestWait.apply(response),
-                failure);
-          }
-        });
+        _ -> operation == Operation.SEARCH ? nq : 0,
+        new SlowDetails<>(() -> SlowQueryLog.targetOf(target, nq), longestWait));
   }
 
-  private void recordSuccess(Operation operation, Duration elapsed, @Nullable Throwable failure) {
-    Timer latency = successLatencies.get(operation);
-    if (latency != null && failure == null) {
-      latency.record(elapsed);
+  /// What the slow query log says about a read or write.
+  private record SlowDetails<T>(
+      Supplier<SlowQuery.Target> target, @Nullable Function<T, ReadResponse.Wait> longestWait) {
+    ReadResponse.@Nullable Wait waitOf(@Nullable T response) {
+      return (response == null || longestWait == null) ? null : longestWait.apply(response);
     }
   }
 
-  /// Receives the outcome of an operation.
-  @FunctionalInterface
-  private interface CompletionListener<T> {
-    void onCompletion(Duration elapsed, @Nullable T response, @Nullable Throwable failure);
-  }
-
   private <T> CompletableFuture<T> measure(
-      String operation,
+      Operation operation,
       CallContext context,
       Supplier<CompletableFuture<T>> work,
-      CompletionListener<T> listener) {
-    Meters meters = meters(operation);
+      ToLongFunction<T> rowsOf,
+      @Nullable SlowDetails<T> details) {
+    Meters meters = meters(operation.wireName());
     meters.total().increment();
+    watchForError(context);
     long start = clock.nanoTime();
-    return Futures.call(work)
-        .handle((value, failure) -> {
-          Duration elapsed = Duration.ofNanos(clock.nanoTime() - start);
-          meters.latency().record(elapsed);
-          listener.onCompletion(elapsed, value, failure);
-          if (failure == null) {
-            meters.success().increment();
-            return value;
-          }
-          DbException error = WireStatus.classify(failure);
-          context.span().failed(error);
-          (error.type() == ErrorType.INPUT ? meters.rejected() : meters.fail()).increment();
-          throw error;
-        });
+    // A small request is validated, converted and routed before `work` returns. The pools charge
+    // the steps that run on them.
+    long cpuStart = threads.cpuNanos();
+    CompletableFuture<T> result = Futures.call(work);
+    long cpuNanos = threads.cpuNanos() - cpuStart;
+    return result.handle((value, failure) -> {
+      Duration elapsed = Duration.ofNanos(clock.nanoTime() - start);
+      meters.latency().record(elapsed);
+      if (details != null && elapsed.compareTo(slowThreshold) > 0) {
+        slowCounter(operation).increment();
+        slowQueries.add(
+            operation.wireName(),
+            context,
+            details.target().get(),
+            elapsed,
+            details.waitOf(value),
+            failure);
+      }
+      if (failure == null) {
+        long rows = rowsOf.applyAsLong(value);
+        recordSuccess(operation, elapsed, rows);
+        meters.success().increment();
+        usage.record(
+            context.caller(),
+            new Call(operation, Measure.SUCCEEDED, elapsed.toNanos(), cpuNanos, rows));
+        return value;
+      }
+      DbException error = WireStatus.classify(failure);
+      context.span().failed(error);
+      recordFailure(context.caller(), operation, error, elapsed, cpuNanos);
+      throw error;
+    });
+  }
+
+  private void recordFailure(
+      Caller caller, Operation operation, DbException error, Duration elapsed, long cpuNanos) {
+    Meters meters = meters(operation.wireName());
+    boolean isRejected = error.type() == ErrorType.INPUT;
+    (isRejected ? meters.rejected() : meters.fail()).increment();
+    caller.account().markFailedCall();
+    Measure outcome = isRejected ? Measure.REJECTED : Measure.FAILED;
+    usage.record(caller, new Call(operation, outcome, elapsed.toNanos(), cpuNanos, /* rows= */ 0));
+  }
+
+  private void recordSuccess(Operation operation, Duration elapsed, long rows) {
+    Timer latency = successLatencies.get(operation);
+    if (latency != null) {
+      latency.record(elapsed);
+      recordRows(operation, rows);
+    }
   }
 }

@@ -38,6 +38,7 @@ import io.elanus.role.proxy.search.HybridSearchTask;
 import io.elanus.role.proxy.search.RecallSampler;
 import io.elanus.role.proxy.search.SearchPlanner;
 import io.elanus.role.proxy.search.SearchTask;
+import io.elanus.role.proxy.usage.UsageLedger;
 import io.elanus.role.proxy.write.DeleteTask;
 import io.elanus.role.proxy.write.InsertTask;
 import io.elanus.role.proxy.write.UpsertTask;
@@ -84,6 +85,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
       MeterRegistry metrics,
       InferenceRuntime models,
       MemoryBudget memory,
+      UsageLedger usage,
       QuotaPeers quotaPeers,
       boolean hasSlowWal) {
     /// Creates the environment of the proxy of a standalone server.
@@ -92,17 +94,19 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
         Rng rng,
         MeterRegistry metrics,
         InferenceRuntime models,
-        MemoryBudget memory) {
-      this(threads, rng, metrics, models, memory, QuotaPeers.NONE, /* hasSlowWal= */ false);
+        MemoryBudget memory,
+        UsageLedger usage) {
+      this(threads, rng, metrics, models, memory, usage, QuotaPeers.NONE, /* hasSlowWal= */ false);
     }
   }
 
   /// Creates a proxy that is ready to serve. Its caches are filled on demand.
   public ProxyNode(ProxyServices services, Environment environment, ProxyConfig config) {
     Threads threads = environment.threads();
+    UsageLedger usage = environment.usage();
     this.metrics =
-        new ProxyMetrics(environment.metrics(), threads.clock(), config.timing().slowQuery());
-    FairPool conversionPool = newConversionPool(threads);
+        new ProxyMetrics(environment.metrics(), threads, usage, config.timing().slowQuery());
+    FairPool conversionPool = newConversionPool(threads).metered(usage::recordTask);
     RequestRetrier retry = new RequestRetrier(threads, threads.blocking("proxy/retry"));
     this.lookups =
         new LookupLimiter(
@@ -128,23 +132,14 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
             conversionPool);
     this.fileSourceRegistration = FileResourceCache.register(deps.files());
     WalWriter writer = new WalWriter(services.streaming(), services.tso(), retry);
-    this.readSteps = new ReadStepRunner(threads, config.requests().maxOutputBytes());
+    this.readSteps = new ReadStepRunner(threads, usage, config.requests().maxOutputBytes());
     ShardReader shardReader = new ShardReader(deps, readSteps);
     this.recall =
         new RecallSampler(
             shardReader, config.recall(), threads.clock(), memory, environment.metrics());
     Rng iteratorRng = environment.rng().split("proxy/search-iterator");
     SearchPlanner planner = new SearchPlanner(config, iteratorRng, memory.requestCache());
-    this.quotas =
-        new QuotaManager(
-            config.quotas(),
-            new QuotaManager.Sources(
-                services.catalog(),
-                services.data(),
-                QuotaManager.segmentHeapUsage(memory),
-                environment.quotaPeers()),
-            threads,
-            environment.metrics());
+    this.quotas = newQuotaManager(services, environment, config);
     this.ddl = new DdlTask(deps);
     this.access =
         new AccessManager(
@@ -164,9 +159,21 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
             new HybridSearchTask(deps, shardReader, planner, recall),
             new QueryTask(deps, shardReader),
             new AnalyzerTask(deps, readSteps));
-    this.dispatcher =
-        new RequestDispatcher(deps, pipeline, metrics, tasks, ddl, access, authorizer);
+    this.dispatcher = new RequestDispatcher(deps, pipeline, tasks, ddl, access, authorizer);
     deps.modelPins().adoptAll();
+  }
+
+  private static QuotaManager newQuotaManager(
+      ProxyServices services, Environment environment, ProxyConfig config) {
+    return new QuotaManager(
+        config.quotas(),
+        new QuotaManager.Sources(
+            services.catalog(),
+            services.data(),
+            QuotaManager.segmentHeapUsage(environment.memory()),
+            environment.quotaPeers()),
+        environment.threads(),
+        environment.metrics());
   }
 
   private static FairPool newConversionPool(Threads threads) {
@@ -208,7 +215,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
     return access;
   }
 
-  /// Returns the most recent slow reads of this proxy, newest first.
+  /// Returns the most recent slow requests of this proxy, newest first.
   public List<SlowQuery> slowQueries() {
     return metrics.slowQueries();
   }

@@ -86,7 +86,6 @@ final class RequestDispatcher implements ProxyApi {
   private final ProxyServices services;
   private final MetadataRead.Services coordinator;
   private final RequestPipeline pipeline;
-  private final ProxyMetrics metrics;
   private final Tasks tasks;
   private final DdlAuthorizer ddl;
   private final AccessManager access;
@@ -96,7 +95,6 @@ final class RequestDispatcher implements ProxyApi {
   RequestDispatcher(
       ProxyDeps deps,
       RequestPipeline pipeline,
-      ProxyMetrics metrics,
       Tasks tasks,
       DdlTask ddl,
       AccessManager access,
@@ -106,7 +104,6 @@ final class RequestDispatcher implements ProxyApi {
     this.coordinator =
         new MetadataRead.Services(services.catalog(), services.data(), services.query());
     this.pipeline = pipeline;
-    this.metrics = metrics;
     this.tasks = tasks;
     this.ddl =
         new DdlAuthorizer(
@@ -656,28 +653,22 @@ final class RequestDispatcher implements ProxyApi {
   @Override
   public CompletableFuture<WriteResponse> insert(CallContext context, WriteRequest.Insert request) {
     long bytes = WriteSteps.sizeBytes(request.columns());
-    return pipeline
-        .runWrite(
-            Operation.INSERT, context, request, bytes, () -> tasks.insert().run(context, request))
-        .thenApply(response -> recordRows("insert_vectors_count", response.inserted(), response));
+    return pipeline.runWrite(
+        Operation.INSERT, context, request, bytes, () -> tasks.insert().run(context, request));
   }
 
   @Override
   public CompletableFuture<WriteResponse> upsert(CallContext context, WriteRequest.Upsert request) {
     long bytes = WriteSteps.sizeBytes(request.columns());
-    return pipeline
-        .runWrite(
-            Operation.UPSERT, context, request, bytes, () -> tasks.upsert().run(context, request))
-        .thenApply(response -> recordRows("upsert_vectors_count", response.upserted(), response));
+    return pipeline.runWrite(
+        Operation.UPSERT, context, request, bytes, () -> tasks.upsert().run(context, request));
   }
 
   @Override
   public CompletableFuture<WriteResponse> delete(CallContext context, WriteRequest.Delete request) {
     long bytes = request.expression().length();
-    return pipeline
-        .runWrite(
-            Operation.DELETE, context, request, bytes, () -> tasks.delete().run(context, request))
-        .thenApply(response -> recordRows("delete_vectors_count", response.deleted(), response));
+    return pipeline.runWrite(
+        Operation.DELETE, context, request, bytes, () -> tasks.delete().run(context, request));
   }
 
   @Override
@@ -687,7 +678,6 @@ final class RequestDispatcher implements ProxyApi {
         context,
         request.target(),
         quotaCost(request),
-        request.queries().values().size(),
         response -> response.stats().longestWait(),
         () -> tasks.search().run(context, request));
   }
@@ -700,7 +690,6 @@ final class RequestDispatcher implements ProxyApi {
         context,
         request.target(),
         request.searches().stream().mapToInt(RequestDispatcher::quotaCost).sum(),
-        /* searchVectors= */ 0,
         response -> response.stats().longestWait(),
         () -> tasks.hybridSearch().run(context, request));
   }
@@ -712,7 +701,6 @@ final class RequestDispatcher implements ProxyApi {
         context,
         request.target(),
         /* cost= */ 1,
-        /* searchVectors= */ 0,
         QueryResponse::longestWait,
         () -> tasks.query().run(context, request));
   }
@@ -746,10 +734,5 @@ final class RequestDispatcher implements ProxyApi {
   /// Returns the number of queries. A search by primary keys has none yet and costs 1.
   private static int quotaCost(SearchRequest request) {
     return Math.max(1, request.queries().values().size());
-  }
-
-  private WriteResponse recordRows(String meter, long rows, WriteResponse response) {
-    metrics.recordRows(meter, rows);
-    return response;
   }
 }

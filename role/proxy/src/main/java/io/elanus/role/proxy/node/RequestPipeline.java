@@ -2,6 +2,7 @@ package io.elanus.role.proxy.node;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
 import io.elanus.role.proxy.access.AccessRule;
 import io.elanus.role.proxy.access.Authorizer;
 import io.elanus.role.proxy.api.DdlDescriptor;
@@ -56,12 +57,13 @@ final class RequestPipeline {
       CallContext context,
       AccessRule<T> rule,
       Supplier<CompletableFuture<T>> work) {
-    return authorize(context, rule, () -> metrics.measure(operation.wireName(), context, work));
+    return authorize(context, rule, () -> metrics.measure(operation, context, work));
   }
 
   /// Applies only the authorization stage, for operations whose steps are measured separately.
   <T> CompletableFuture<T> authorize(
       CallContext context, AccessRule<T> rule, Supplier<CompletableFuture<T>> work) {
+    metrics.watchForError(context);
     return authorizer.enforce(context, rule, work);
   }
 
@@ -71,8 +73,15 @@ final class RequestPipeline {
       CallContext context, DdlRequest request, DdlTask task) {
     DdlDescriptor descriptor = DdlDescriptor.of(request);
     Operation operation = descriptor.operation();
+    String name = descriptor.collection();
+    // Some DDL resolves its collection only on the coordinator.
+    CollectionId cached =
+        name == null ? null : deps.caches().collections().cachedId(descriptor.database(), name);
+    if (cached != null) {
+      context.caller().account().chargeTo(cached);
+    }
     return metrics.measure(
-        operation.wireName(),
+        operation,
         context,
         () ->
             operation.rateClass() == null
@@ -97,20 +106,19 @@ final class RequestPipeline {
             metrics.measureWrite(
                 operation,
                 context,
+                request,
                 () -> admit(context, QuotaRequest.ofWrite(operation, request, bytes), work)));
   }
 
   /// Authorizes a search or query, runs it with retries, and logs it if it is slow.
   ///
   /// @param cost the number of query vectors, or 1 for a query
-  /// @param searchVectors the amount to add to `search_vectors_count`
   /// @param longestWait extracts from the response the longest wait for the guarantee timestamp
   <T> CompletableFuture<T> runRead(
       Operation operation,
       CallContext context,
       ReadTarget target,
       int cost,
-      int searchVectors,
       Function<T, ReadResponse.Wait> longestWait,
       Supplier<CompletableFuture<T>> work) {
     Supplier<CompletableFuture<T>> admitted =
@@ -122,10 +130,7 @@ final class RequestPipeline {
     return authorize(
         context,
         AccessRule.collection(target.database(), target.collection()),
-        () -> {
-          metrics.recordRows("search_vectors_count", searchVectors);
-          return metrics.measureRead(operation, context, target, cost, longestWait, admitted);
-        });
+        () -> metrics.measureRead(operation, context, target, cost, longestWait, admitted));
   }
 
   /// Applies only the quota stage, for operations that resolve their collection before it.

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.time.Clock;
 import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.role.proxy.api.SlowQuery;
+import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadResponse;
 import io.elanus.wire.status.WireStatus;
@@ -15,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
-/// Logs slow reads and keeps the most recent ones for the management port.
+/// Logs slow reads and writes, and keeps the most recent ones for the management port.
 ///
 /// Thread-safe: guarded by `this`.
 final class SlowQueryLog {
@@ -38,6 +39,13 @@ final class SlowQueryLog {
         shorten(target.database()), shorten(target.collection()), shorten(target.filter()), nq);
   }
 
+  /// Returns the target of a write in the form in which it is logged.
+  static SlowQuery.Target targetOf(WriteRequest write) {
+    String filter = write instanceof WriteRequest.Delete delete ? delete.expression() : "";
+    return new SlowQuery.Target(
+        shorten(write.database()), shorten(write.collection()), shorten(filter), /* nq= */ 0);
+  }
+
   /// Also replaces control characters, with which a client could forge log lines.
   private static String shorten(String text) {
     String head =
@@ -45,7 +53,7 @@ final class SlowQueryLog {
     return head.replaceAll("\\p{Cntrl}", " ");
   }
 
-  /// Records a read. If it timed out, its error message contains the guarantee timestamp.
+  /// Records a request. If a read timed out, its error message contains the guarantee timestamp.
   void add(
       String operation,
       CallContext context,
@@ -57,6 +65,7 @@ final class SlowQueryLog {
         new SlowQuery(
             clock.wallMs(),
             shorten(context.requestId()),
+            context.caller().user(),
             operation,
             target,
             elapsed.toMillis(),
@@ -84,6 +93,9 @@ final class SlowQueryLog {
     if (failure != null) {
       line = line.addKeyValue("error", query.error());
     }
+    if (!query.user().isEmpty()) {
+      line = line.addKeyValue("user", query.user());
+    }
     line.addKeyValue("database", target.database())
         .addKeyValue("collection", target.collection())
         .addKeyValue("nq", target.nq())
@@ -91,7 +103,7 @@ final class SlowQueryLog {
         .log("slow request");
   }
 
-  /// Returns the retained reads, newest first.
+  /// Returns the retained requests, newest first.
   synchronized List<SlowQuery> recent() {
     return List.copyOf(recent);
   }

@@ -8,6 +8,7 @@ import io.elanus.engine.expr.parse.FilterSizeEstimator;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.plan.OutputPlan;
 import io.elanus.role.proxy.reduce.RankedRows;
+import io.elanus.role.proxy.usage.UsageLedger;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.OutputLimit;
 import java.util.List;
@@ -32,8 +33,10 @@ public final class ReadStepRunner implements AutoCloseable {
   private final FairPool pool;
   private final long maxOutputBytes;
 
-  public ReadStepRunner(Threads threads, long maxOutputBytes) {
-    this.pool = new FairPool(threads, "proxy/reduce", threads.cores(), QUEUE_CAPACITY);
+  public ReadStepRunner(Threads threads, UsageLedger usage, long maxOutputBytes) {
+    this.pool =
+        new FairPool(threads, "proxy/reduce", threads.cores(), QUEUE_CAPACITY)
+            .metered(usage::recordTask);
     this.maxOutputBytes = maxOutputBytes;
   }
 

@@ -47,6 +47,10 @@ import io.elanus.wire.service.CatalogService.ListDatabases;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.MetadataRead;
+import io.elanus.wire.service.NodeService.CollectionUsage;
+import io.elanus.wire.service.NodeService.RecentUsage;
+import io.elanus.wire.service.NodeService.Usage;
+import io.elanus.wire.service.NodeService.UserUsage;
 import io.elanus.wire.service.ProxyCacheService.InvalidateCache;
 import io.elanus.wire.service.ReplicationRequest;
 import java.lang.reflect.Method;
@@ -414,6 +418,26 @@ final class AuthorizationTest {
             .map(RecordComponent::getType)
             .toArray(Class<?>[]::new);
     return type.getConstructor(components).newInstance(examples(components));
+  }
+
+  @Test
+  void usageIsChargedOncePerRequestAndOnlyToResolvedCollections() {
+    CallContext twoCalls = asAnn("DescribeCollection");
+    for (String name : List.of("alias", "c")) {
+      cluster.threads.await(proxy.describeCollection(twoCalls, FindCollection.byName(DB, name)));
+    }
+    for (String name : List.of("hidden", "missing")) {
+      CallContext context = asAnn("GetReplicas");
+      var denied = proxy.read(context, DataCoordService.listSegments(DB, name));
+      assertDenied(denied);
+      context.caller().account().failed(denied.exceptionNow());
+    }
+
+    RecentUsage usage = cluster.usage.recent();
+
+    assertThat(usage.collections())
+        .containsExactly(new CollectionUsage(GRANTED.id(), new Usage(1, 0, 0, 0)));
+    assertThat(usage.users()).containsExactly(new UserUsage("ann", new Usage(3, 2, 0, 0)));
   }
 
   @Test

@@ -26,6 +26,7 @@ import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.context.ProxyConfig;
 import io.elanus.role.proxy.context.ProxyServices;
+import io.elanus.role.proxy.usage.UsageLedger;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
@@ -86,6 +87,7 @@ public final class FakeCluster {
 
   public final TestThreads threads = new TestThreads();
   final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
+  final UsageLedger usage = new UsageLedger(threads.clock());
 
   /// The messages of all applied appends.
   public final List<WalMessage> appended = new ArrayList<>();
@@ -241,7 +243,8 @@ public final class FakeCluster {
                 MemoryBudget.unlimited(),
                 threads,
                 UnaryOperator.identity()),
-            MemoryBudget.unlimited()),
+            MemoryBudget.unlimited(),
+            usage),
         config);
   }
 

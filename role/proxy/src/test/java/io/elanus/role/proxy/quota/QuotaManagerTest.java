@@ -75,7 +75,8 @@ class QuotaManagerTest {
                                     "default",
                                     collection.id(),
                                     new PartitionId(1),
-                                    storedBytes)))));
+                                    storedBytes,
+                                    /* rows= */ 0)))));
     QuotaManager quotas =
         new QuotaManager(
             ConfigBinder.bind(QuotaConfig.class, Settings.of(settings)),

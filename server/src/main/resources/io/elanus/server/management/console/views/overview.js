@@ -126,15 +126,16 @@ function Readings({series, slow, recalls, points}) {
         ['Queries measured', sample => number(sample.queries), 'number'],
       ]} />
     <//>
-    <${Card} title="Slow reads">
-      <${PagedTable} rows=${slow} empty="No read has taken longer than proxy.slowQuerySpanInSeconds." columns=${[
-        ['Time', read => timeOfDay(read.timeMs)],
-        ['Operation', read => read.operation],
-        ['Collection', read => `${read.target.database || 'default'}.${read.target.collection}`, 'key'],
-        ['Filter', read => html`<${Value} value=${read.target.filter} />`],
-        ['Latency', read => duration(read.tookMs), 'number'],
-        ['Guarantee wait', read => duration(read.waitedMs), 'number'],
-        ['Error', read => read.error],
+    <${Card} title="Slow requests">
+      <${PagedTable} rows=${slow} empty="No read or write has taken longer than proxy.slowQuerySpanInSeconds." columns=${[
+        ['Time', request => timeOfDay(request.timeMs)],
+        ['Operation', request => request.operation],
+        ['User', request => request.user, 'key'],
+        ['Collection', request => `${request.target.database || 'default'}.${request.target.collection}`, 'key'],
+        ['Filter', request => html`<${Value} value=${request.target.filter} />`],
+        ['Latency', request => duration(request.tookMs), 'number'],
+        ['Guarantee wait', request => duration(request.waitedMs), 'number'],
+        ['Error', request => request.error],
       ]} />
     <//>`;
 }

@@ -1,0 +1,61 @@
+// The collections and users that cause the load, summed over all processes. The server omits what the user may not see.
+
+import * as api from '../api.js';
+import {Card, Loaded, PagedTable, Select, Stat, bytes, duration, html, link, number, useLoad, useState} from '../ui.js';
+
+const INTERVAL_MS = 3000;
+
+const meanLatencyMs = usage => (usage.requests > 0 ? 1000 * usage.latencySeconds / usage.requests : 0);
+const latency = usage => (usage.requests > 0 ? duration(meanLatencyMs(usage)) : '–');
+const cores = usage => usage.cpuSeconds.toFixed(3);
+
+const ORDERS = {
+  'CPU': row => row.usage.cpuSeconds,
+  'Requests': row => row.usage.requests,
+  'Errors': row => row.usage.errors,
+  'Latency': row => meanLatencyMs(row.usage),
+  'Size': row => row.bytes ?? 0,
+};
+
+const USAGE_COLUMNS = [
+  ['CPU cores', row => cores(row.usage), 'number'],
+  ['Requests/s', row => number(row.usage.requests), 'number'],
+  ['Errors/s', row => number(row.usage.errors), 'number'],
+  ['Mean latency', row => latency(row.usage), 'number'],
+];
+
+function Report({total, collections, users, unreachable, order, session}) {
+  const sorted = rows => rows.toSorted((a, b) => ORDERS[order](b) - ORDERS[order](a));
+  const name = ({database: db, name}) =>
+    (session.dataUnavailable ? `${db}.${name}` : html`<a href=${link('collection', {db, name})}>${db}.${name}</a>`);
+  return html`
+    ${unreachable > 0 && html`<p class="warning" role="note">Processes that did not respond and are not included: ${unreachable}.</p>`}
+    <dl class="stats">
+      <${Stat} label="CPU cores, all users">${cores(total)}<//>
+      <${Stat} label="Requests/s">${number(total.requests)}<//>
+      <${Stat} label="Errors/s">${number(total.errors)}<//>
+      <${Stat} label="Mean latency">${latency(total)}<//>
+    </dl>
+    <${Card} title="Collections" hint="The busiest and the largest. Rows and sizes are those of flushed segments, including deleted rows.">
+      <${PagedTable} rows=${sorted(collections)} empty="No collection has recent requests or flushed rows." columns=${[
+        ['Collection', name, 'key'],
+        ...USAGE_COLUMNS,
+        ['Rows', row => number(row.rows), 'number'],
+        ['Size', row => bytes(row.bytes), 'number'],
+      ]} />
+    <//>
+    <${Card} title="Users">
+      <${PagedTable} rows=${sorted(users)} columns=${[['User', row => row.user, 'key'], ...USAGE_COLUMNS]}
+                     empty=${session.user ? 'No user has recent requests.' : 'Requests have no users, because authorization is disabled.'} />
+    <//>`;
+}
+
+export function Usage({session}) {
+  const [order, setOrder] = useState('CPU');
+  const report = useLoad(() => api.get('/api/v1/_cluster/usage'), [], INTERVAL_MS);
+  return html`
+    <h1>Usage</h1>
+    <p class="hint">The load of the last 20 to 40 seconds, on all processes.</p>
+    <div class="toolbar"><${Select} label="Sort by" value=${order} options=${Object.keys(ORDERS)} onChange=${setOrder} /></div>
+    <${Loaded} state=${report}>${data => html`<${Report} ...${data} order=${order} session=${session} />`}<//>`;
+}
