@@ -4,5 +4,7 @@ global:
 rule_files: [alerts.yaml]
 scrape_configs:
   - job_name: elanus
+    # With authorization, as in compose.yaml, only an administrator gets the series that name collections and users.
+    # basic_auth: {username: root, password_file: root-password}
     static_configs:
       - targets: ["127.0.0.1:9091"]

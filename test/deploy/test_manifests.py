@@ -203,6 +203,20 @@ def test_selectors_match_one_role_each(chart):
         assert sorted(selected(each["spec"]["selector"]["matchLabels"]) for each in chart[kind]) == sorted([role] for role in ROLES)
 
 
+def test_pod_monitor_scrapes_every_role_with_a_login(chart):
+    assert "PodMonitor" not in chart
+    objects = render(STORES | SECRETS | KAFKA | {"podMonitor.enabled": "true", "podMonitor.basicAuthSecret": "scraper",
+                                                 "podMonitor.labels.release": "prometheus"})
+    [monitor] = objects["PodMonitor"]
+    [endpoint] = monitor["spec"]["podMetricsEndpoints"]
+    assert monitor["metadata"]["labels"]["release"] == "prometheus"
+    assert endpoint["basicAuth"] == {key: {"name": "scraper", "key": key} for key in ("username", "password")}
+    assert endpoint["relabelings"][0]["replacement"].startswith("elanus")
+    for pod in pods(objects).values():
+        assert monitor["spec"]["selector"]["matchLabels"].items() <= pod["metadata"]["labels"].items()
+        assert endpoint["port"] in [port["name"] for port in pod["spec"]["containers"][0]["ports"]]
+
+
 def test_probes_and_grace_period_fit_the_settings(chart):
     for pod in pods(chart).values():
         container = pod["spec"]["containers"][0]

@@ -22,7 +22,8 @@ FILES = ROOT / "deploy/monitoring"
 @pytest.fixture
 def server(tmp_path):
     self_signed(tmp_path, days=90)
-    with standalone(tmp_path / "east", "elanus.recall.timeShare=1", f"elanus.replication.tls.caPemPath={tmp_path}/server.pem") as started:
+    settings = "elanus.recall.timeShare=1", f"elanus.replication.tls.caPemPath={tmp_path}/server.pem"
+    with standalone(tmp_path / "east", *settings, token="root:Milvus") as started:
         yield started
 
 
@@ -77,9 +78,10 @@ def test_every_query_returns_data(server, tmp_path):
     port, config = free_port(), yaml.safe_load((FILES / "prometheus.yaml").read_text())
     config |= {"global": {"scrape_interval": "1s"}, "rule_files": [str(FILES / "alerts.yaml")]}
     config["scrape_configs"][0]["static_configs"][0]["targets"] = [f"127.0.0.1:{server.management_port}"]
+    config["scrape_configs"][0]["basic_auth"] = {"username": "root", "password": "Milvus"}
     (tmp_path / "prometheus.yaml").write_text(yaml.safe_dump(config))
     command = ["prometheus", f"--web.listen-address=127.0.0.1:{port}", "--config.file=prometheus.yaml", "--storage.tsdb.path=tsdb"]
-    with (standalone(tmp_path / "west", "msgChannel.chanNamePrefix.cluster=west") as secondary,
+    with (standalone(tmp_path / "west", "msgChannel.chanNamePrefix.cluster=west", token=server.token) as secondary,
           Process(command, tmp_path / "prometheus.log", cwd=tmp_path)):
         server.run("replication", "add", "--target", secondary.uri)
         server.run("backup", "--to", tmp_path / "backups")
@@ -92,4 +94,5 @@ def test_every_query_returns_data(server, tmp_path):
                 break
         assert not missing
         assert has_data(port, 'milvus_proxy_req_count{function_name="Search",status="success",node_id="1"} > 0')
-        assert not has_data(port, '{__name__=~"(milvus|elanus)_.*",collection_name!=""}')
+        assert has_data(port, 'elanus_collection_cpu_seconds_total{db_name="default",collection_name="load_0"} > 0')
+        assert has_data(port, 'elanus_user_cpu_seconds_total{username="root"} > 0')

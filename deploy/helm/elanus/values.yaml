@@ -129,6 +129,14 @@ affinity: {}
 nodeSelector: {}
 tolerations: []
 
+# A PodMonitor for the Prometheus Operator. If your Prometheus also follows the annotations below, set prometheus.io/scrape to "false".
+podMonitor:
+  enabled: false
+  # The labels by which your Prometheus selects its PodMonitors.
+  labels: {}
+  # A Secret with the `username` and `password` of an administrator. Without it, no series names a collection or a user.
+  basicAuthSecret: ""
+
 podAnnotations:
   prometheus.io/scrape: "true"
   prometheus.io/port: "9091"
