@@ -82,6 +82,7 @@ public final class FaultyDirectory implements FileDirectory {
     int failForces;
     int failTruncates;
     int failCreates;
+    int failDeletes;
     int forces;
     long generation;
     Runnable beforeChange = () -> {};
@@ -102,6 +103,7 @@ public final class FaultyDirectory implements FileDirectory {
       disk.failForces = 0;
       disk.failTruncates = 0;
       disk.failCreates = 0;
+      disk.failDeletes = 0;
       if (mode == Crash.PROCESS) {
         return;
       }
@@ -194,6 +196,13 @@ public final class FaultyDirectory implements FileDirectory {
   public void failCreates(int count) {
     synchronized (disk) {
       disk.failCreates = count;
+    }
+  }
+
+  /// Fails the next `count` file deletions.
+  public void failDeletes(int count) {
+    synchronized (disk) {
+      disk.failDeletes = count;
     }
   }
 
@@ -318,9 +327,13 @@ public final class FaultyDirectory implements FileDirectory {
   }
 
   @Override
-  public void delete(String name) {
+  public void delete(String name) throws IOException {
     synchronized (disk) {
       disk.beforeChange.run();
+      if (disk.failDeletes > 0) {
+        disk.failDeletes--;
+        throw new IOException("injected: cannot delete " + name);
+      }
       disk.names.remove(path + name);
     }
   }

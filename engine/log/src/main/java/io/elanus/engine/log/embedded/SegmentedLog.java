@@ -492,7 +492,12 @@ final class SegmentedLog {
     mark.force();
     for (LogSegment obsolete : List.copyOf(segments.headMap(first).values())) {
       segments.remove(obsolete.base());
-      directory.delete(obsolete.name());
+      try {
+        directory.delete(obsolete.name());
+      } catch (IOException e) {
+        segments.put(obsolete.base(), obsolete); // The next truncation must try it again.
+        throw e;
+      }
     }
     directory.sync();
   }

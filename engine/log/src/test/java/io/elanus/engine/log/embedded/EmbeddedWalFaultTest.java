@@ -399,6 +399,20 @@ class EmbeddedWalFaultTest {
   }
 
   @Test
+  void truncationRepeatsFailedDeletion() {
+    wal = open(EmbeddedWalOptions.DEFAULT.withSegmentBytes(4096));
+    WalLog log = log(1);
+    appendDurably(log, "a".repeat(4096));
+    MessageId last = appendDurably(log, "b");
+    disk.failDeletes(1);
+    assertThatThrownBy(() -> threads.await(log.truncate(last))).hasMessageContaining("injected");
+
+    threads.await(log.truncate(last));
+
+    assertThat(disk.paths()).doesNotContain(FIRST_SEGMENT);
+  }
+
+  @Test
   void detectsMissingMark() {
     appendDurably(log(1), "a");
     disk.remove(MARK);
