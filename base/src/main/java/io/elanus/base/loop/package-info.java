@@ -5,7 +5,8 @@
 /// queues are bounded, and an exception that escapes a task is reported as a fatal fault.
 ///
 /// [Scheduler] provides delays, timeouts, retries and polling. [Tasks] handles rejected tasks, and
-/// [Futures] combines futures and turns exceptions into failed ones.
+/// [Futures] combines futures and turns exceptions into failed ones. [Duty] records whether
+/// recurring work succeeds.
 @NullMarked
 package io.elanus.base.loop;
 

@@ -180,10 +180,7 @@ public final class FailureDetector implements AutoCloseable {
     this.backoffEnd = Deadline.after(threads.clock(), Duration.ZERO);
     this.probationEnd = backoffEnd;
     members.onChange(() -> isPolicyStale = true);
-    this.problemGauge =
-        MultiGauge.builder("elanus_health_problem")
-            .description("1 for each peer, store, disk or event loop with which there is a problem")
-            .register(metrics);
+    this.problemGauge = problemGauge(metrics);
     Gauge.builder("elanus_health_withdrawn", () -> phase == Phase.WITHDRAWN ? 1 : 0)
         .description("1 while the process is evicted, drained or not ready because of a problem")
         .register(metrics);
@@ -191,6 +188,13 @@ public final class FailureDetector implements AutoCloseable {
         Counter.builder("elanus_health_withdrawals")
             .description("Times that the process has withdrawn from service")
             .register(metrics);
+  }
+
+  /// Returns a new set of rows of the gauge that has all health problems of a process.
+  public static MultiGauge problemGauge(MeterRegistry metrics) {
+    return MultiGauge.builder("elanus_health_problem")
+        .description("1 for each peer, store, disk, event loop or duty that has a problem")
+        .register(metrics);
   }
 
   /// Starts the rounds. The future completes when the members and their reports are loaded.

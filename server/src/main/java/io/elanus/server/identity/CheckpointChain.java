@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// An uninterrupted sequence of [CheckpointObjects]. Each object has the changes that a watch has
@@ -68,6 +69,7 @@ final class CheckpointChain implements WatchListener, AutoCloseable {
   private final Loop loop;
   private final Scheduler scheduler;
   private final Executor blocking;
+  private final LongConsumer onScanned;
   private @Nullable Watch watch;
   private boolean closed;
 
@@ -92,7 +94,16 @@ final class CheckpointChain implements WatchListener, AutoCloseable {
   private long scanWeight;
   private long weightSinceScan;
 
-  CheckpointChain(MetaStore meta, CheckpointObjects objects, Threads threads, Loop loop) {
+  /// Creates a chain that has yet to be [opened][#open].
+  ///
+  /// @param onScanned receives the first object of a new checkpoint; earlier ones are obsolete
+  CheckpointChain(
+      MetaStore meta,
+      CheckpointObjects objects,
+      Threads threads,
+      Loop loop,
+      LongConsumer onScanned) {
+    this.onScanned = onScanned;
     this.meta = meta;
     this.objects = objects;
     this.loop = loop;
@@ -248,8 +259,7 @@ final class CheckpointChain implements WatchListener, AutoCloseable {
               scanWeight += isPartOfScan ? weight : 0;
               weightSinceScan = isPartOfScan ? 0 : weightSinceScan + weight;
               if (isPartOfScan && !isScanning()) {
-                // The next scan deletes what a failure leaves behind.
-                CompletableFuture.runAsync(() -> objects.deleteBefore(first), blocking);
+                onScanned.accept(first);
               }
             },
             loop);

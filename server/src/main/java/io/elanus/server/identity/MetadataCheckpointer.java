@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.ErrorReason;
 import io.elanus.base.error.Invariant;
+import io.elanus.base.loop.Duty;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.RetryPolicy;
@@ -16,6 +17,7 @@ import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -59,12 +61,18 @@ final class MetadataCheckpointer implements AutoCloseable {
   private final Loop loop;
   private final Scheduler scheduler;
   private final Executor blocking;
+  private final Duty writes;
+  private final Duty polls;
+  private final Duty deletions;
 
   /// The requests, oldest first.
   private final ArrayDeque<CompletableFuture<Void>> waiting = new ArrayDeque<>();
 
   private State state = State.IDLE;
   private @Nullable CheckpointChain chain;
+
+  /// The first object of the latest checkpoint that this has completed.
+  private long firstNeeded;
 
   private int failures;
   private long pollsUntilVerification = POLLS_PER_VERIFICATION;
@@ -92,6 +100,13 @@ final class MetadataCheckpointer implements AutoCloseable {
     this.loop = threads.loop("store/checkpoint", MAILBOX_CAPACITY);
     this.scheduler = Scheduler.onLoop(threads, loop);
     this.blocking = threads.blocking("store/poll");
+    this.writes = new Duty(Duty.Kind.METADATA_CHECKPOINT, threads.clock());
+    this.polls = new Duty(Duty.Kind.CHECKPOINT_VERIFICATION, threads.clock());
+    this.deletions = new Duty(Duty.Kind.GARBAGE_COLLECTION, threads.clock());
+  }
+
+  List<Duty> duties() {
+    return List.of(writes, polls, deletions);
   }
 
   /// Returns a future that completes when the checkpoint has every change that was committed before
@@ -123,14 +138,23 @@ final class MetadataCheckpointer implements AutoCloseable {
     }
     int covered = waiting.size();
     CheckpointChain current =
-        chain == null ? new CheckpointChain(meta, objects, threads, loop) : chain;
+        chain == null
+            ? new CheckpointChain(meta, objects, threads, loop, this::deleteBefore)
+            : chain;
     CompletableFuture<Void> written =
         chain == null
             ? current.open().thenComposeAsync(_ -> current.writeNext(), loop)
             : current.writeNext();
     chain = current;
+    writes.begin(this);
     written.whenCompleteAsync(
         (_, failure) -> {
+          // A chain that keeps failing after its first pages never yields a checkpoint.
+          if (failure != null || current.checkpoint().isPresent()) {
+            writes.end(this, failure);
+          } else {
+            writes.progress(this);
+          }
           if (state != State.CLOSED && failure == null) {
             onWritten(current, covered);
           } else if (state != State.CLOSED) {
@@ -169,6 +193,17 @@ final class MetadataCheckpointer implements AutoCloseable {
     scheduler.schedule(BACKOFF.delay(failures - 1), this::write);
   }
 
+  /// Retries until it succeeds, or until a later call takes over.
+  private void deleteBefore(long first) {
+    firstNeeded = first;
+    scheduler.retryWhile(
+        () -> state != State.CLOSED && firstNeeded == first,
+        () ->
+            deletions.track(
+                this, CompletableFuture.runAsync(() -> objects.deleteBefore(first), blocking)),
+        (_, _) -> POLL_INTERVAL);
+  }
+
   private void endChain() {
     if (chain != null) {
       chain.close();
@@ -200,11 +235,18 @@ final class MetadataCheckpointer implements AutoCloseable {
     if (verifies) {
       pollsUntilVerification = POLLS_PER_VERIFICATION;
     }
+    polls.begin(this);
     CompletableFuture.runAsync(this::answerChallenge, blocking)
         .thenRunAsync(
             () -> latest.ifPresent(verifies ? objects::verify : objects::requireExists), blocking)
         .whenCompleteAsync(
             (_, failure) -> {
+              polls.end(this, failure);
+              if (verifies
+                  && failure != null
+                  && Futures.errorOf(failure).code() != ErrorCode.DATA_INTEGRITY) {
+                pollsUntilVerification = 0;
+              }
               if (failure != null && polled != null && polled.equals(chain) && latest.isPresent()) {
                 onUnreadable(polled, latest.get(), Futures.errorOf(failure));
               }

@@ -6,6 +6,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.ErrorReason;
 import io.elanus.base.error.FaultHandler;
 import io.elanus.base.id.StoreIdentity;
+import io.elanus.base.loop.Duty;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.random.Rng;
@@ -22,6 +23,8 @@ import io.elanus.server.config.NodeSettings;
 import io.elanus.server.identity.StoreCheck.DataStore;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -77,6 +80,7 @@ public final class StoreGuard implements MetadataGuard {
   private final WalIdentity wal;
   private final StoreCheck check;
   private final StoredVersion version;
+  private final Duty rounds;
 
   /// Null in a standalone server.
   private final @Nullable MetadataCheckpointer checkpointer;
@@ -105,6 +109,7 @@ public final class StoreGuard implements MetadataGuard {
     this.threads = threads;
     this.rng = rng.split("store-identity");
     this.faults = faults;
+    this.rounds = new Duty(Duty.Kind.STORE_IDENTITY, threads.clock());
     this.blocking = threads.blocking("store/identity");
     this.wal = stores.wal().identity(settings.coord().channels().prefix());
     this.check =
@@ -227,7 +232,9 @@ public final class StoreGuard implements MetadataGuard {
     } else {
       check.requireMatch(result);
     }
-    return reconciled.thenCompose(_ -> advance(result, keeps)).thenApply(_ -> keeps);
+    return reconciled
+        .thenCompose(_ -> rounds.track(this, advance(result, keeps)))
+        .thenApply(_ -> keeps);
   }
 
   /// The metadata describes none of those objects, so a forced start could only stop their owner.
@@ -381,8 +388,8 @@ public final class StoreGuard implements MetadataGuard {
     }
     CompletableFuture<StoreCheck.Result> matched =
         check.compare(ALL).thenApply(check::requireMatch);
-    matched
-        .thenCompose(result -> advance(result, result.record().keepsOrphans()))
+    rounds
+        .track(this, matched.thenCompose(result -> advance(result, result.record().keepsOrphans())))
         .whenComplete((_, failure) -> {
           if (failure != null && !closed) {
             onRoundFailed(failure);
@@ -439,6 +446,15 @@ public final class StoreGuard implements MetadataGuard {
   @Override
   public boolean keepsOrphans() {
     return keepsOrphans;
+  }
+
+  @Override
+  public List<Duty> duties() {
+    List<Duty> duties = new ArrayList<>(List.of(rounds));
+    if (checkpointer != null) {
+      duties.addAll(checkpointer.duties());
+    }
+    return duties;
   }
 
   /// Stops the rounds. A standalone server waits for a running write, which must not reach the data

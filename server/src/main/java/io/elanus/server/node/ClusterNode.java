@@ -9,6 +9,7 @@ import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.trace.Tracer;
 import io.elanus.engine.storage.cache.BlockCache;
+import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.server.cluster.ReplicaReadiness;
 import io.elanus.server.cluster.Role;
@@ -26,6 +27,7 @@ import io.elanus.server.rpc.GrpcConnector;
 import io.elanus.server.rpc.InternalAuth;
 import io.elanus.server.rpc.InternalServer;
 import io.elanus.server.rpc.TargetNode;
+import io.elanus.server.status.DutyMonitor;
 import io.elanus.server.status.MemberSurvey;
 import io.elanus.server.status.NodeStatus;
 import io.elanus.server.storage.DiskProbe;
@@ -65,6 +67,8 @@ public final class ClusterNode extends ServerNode {
 
   /// The time allowed for winning the election before a coordinator runs the [StandbyWarmup].
   private static final Duration WARMUP_DELAY = Duration.ofSeconds(3);
+
+  private static final Duration SPACE_CHECK_INTERVAL = Duration.ofSeconds(10);
 
   /// Connects a process to its storage backends.
   @FunctionalInterface
@@ -128,7 +132,8 @@ public final class ClusterNode extends ServerNode {
     process.watchDisks(monitor::failing);
     ReplicaReadiness replicas =
         new ReplicaReadiness(process.leader().client(QueryCoordService.class), threads);
-    NodeStatus status = new ClusterStatus(process, runtime, replicas);
+    NodeStatus status =
+        new ClusterStatus(process, runtime, replicas, monitorDuties(storage.meta()));
     Map<Class<?>, Object> services = new HashMap<>(process.services());
     services.put(NodeService.class, newReporter(status, roles, this::internalAddress));
     connector.setLocalServices(process::id, services);
@@ -240,6 +245,18 @@ public final class ClusterNode extends ServerNode {
       await(storage.wal().checkReachable(Duration.ofSeconds(STARTUP_TIMEOUT_SECONDS)), "the WAL");
       await(storage.wal().checkRetention(settings.coord().channels().prefix()), "the WAL");
     }
+  }
+
+  /// A standby checks the space too, because a full store lets no coordinator take office.
+  private DutyMonitor monitorDuties(MetaStore meta) {
+    DutyMonitor duties =
+        runtime.register(new DutyMonitor(process()::duties, runtime.threads(), runtime.metrics()));
+    if (roles.contains(Role.COORDINATOR)) {
+      runtime
+          .storageMonitor()
+          .repeat(SPACE_CHECK_INTERVAL, () -> duties.setSpaceProblem(meta.checkSpace()));
+    }
+    return duties;
   }
 
   private void monitorDisks(StorageBackends storage, StorageMonitor monitor) {

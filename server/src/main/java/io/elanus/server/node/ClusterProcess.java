@@ -1,6 +1,7 @@
 package io.elanus.server.node;
 
 import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Duty;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Scheduler;
@@ -248,6 +249,16 @@ public final class ClusterProcess implements AutoCloseable {
   /// Describes the channels of this process whose WAL is damaged.
   List<String> walDamage() {
     return streamingNode == null ? List.of() : streamingNode.damage();
+  }
+
+  /// Returns the recurring work that this process has now. Does not block.
+  List<Duty> duties() {
+    List<Duty> duties = new ArrayList<>(streamingNode == null ? List.of() : streamingNode.duties());
+    CoordinatorCandidate current = candidate;
+    if (current != null && current.isElected()) {
+      duties.addAll(current.coordinator().duties());
+    }
+    return duties;
   }
 
   public FailureDetector detector() {

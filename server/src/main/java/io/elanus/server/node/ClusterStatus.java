@@ -4,6 +4,7 @@ import io.elanus.base.id.NodeId;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.server.cluster.ReplicaReadiness;
 import io.elanus.server.cluster.Role;
+import io.elanus.server.status.DutyMonitor;
 import io.elanus.server.status.NodeStatus;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -15,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 /// during any outage.
 ///
 /// Thread-safe.
-record ClusterStatus(ClusterProcess process, ServerRuntime runtime, ReplicaReadiness replicas)
+record ClusterStatus(
+    ClusterProcess process, ServerRuntime runtime, ReplicaReadiness replicas, DutyMonitor duties)
     implements NodeStatus {
   /// Longer than a handover, which must not take every proxy out of a load balancer.
   private static final Duration LEADER_GRACE = Duration.ofSeconds(2);
@@ -65,6 +67,7 @@ record ClusterStatus(ClusterProcess process, ServerRuntime runtime, ReplicaReadi
     problems.removeAll(process.detector().readinessProblems());
     problems.addAll(runtime.storageMonitor().problems());
     problems.addAll(process.walDamage());
+    problems.addAll(duties.problems());
     if (!process.isAlive() && process.failsafe().isReady()) {
       problems.add("no valid session in the metadata store; only reads are served");
     }

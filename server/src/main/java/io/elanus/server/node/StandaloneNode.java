@@ -13,6 +13,7 @@ import io.elanus.server.cluster.Role;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.ServerConfig;
 import io.elanus.server.config.StartupException;
+import io.elanus.server.status.DutyMonitor;
 import io.elanus.server.status.NodeReporter;
 import io.elanus.server.status.NodeStatus;
 import io.elanus.server.storage.DataDirectory;
@@ -126,7 +127,9 @@ public final class StandaloneNode extends ServerNode {
     if (directory != null) {
       runtime.register(() -> prepareStop(roles)); // Runs after the ports have closed.
     }
-    NodeStatus status = new Status(roles.coordinator(), runtime, roles::walDamage);
+    DutyMonitor duties =
+        runtime.register(new DutyMonitor(roles::duties, threads, runtime.metrics()));
+    NodeStatus status = new Status(roles.coordinator(), runtime, roles::walDamage, duties);
     NodeReporter reporter =
         newReporter(status, List.of(Role.values()), () -> address() + ":" + port());
     Supplier<CompletableFuture<List<NodeReport>>> reports =
@@ -191,7 +194,10 @@ public final class StandaloneNode extends ServerNode {
   }
 
   private record Status(
-      Coordinator activeCoordinator, ServerRuntime runtime, Supplier<List<String>> walDamage)
+      Coordinator activeCoordinator,
+      ServerRuntime runtime,
+      Supplier<List<String>> walDamage,
+      DutyMonitor duties)
       implements NodeStatus {
     @Override
     public NodeId id() {
@@ -205,7 +211,8 @@ public final class StandaloneNode extends ServerNode {
 
     @Override
     public List<String> storageProblems() {
-      return runtime.storageMonitor().problems();
+      return Stream.concat(runtime.storageMonitor().problems().stream(), duties.problems().stream())
+          .toList();
     }
   }
 

@@ -3,6 +3,7 @@ package io.elanus.server.node;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Duty;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
@@ -39,6 +40,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Creates all roles of a standalone server and wires them together with direct method calls.
@@ -155,6 +157,10 @@ public final class StandaloneRoles implements AutoCloseable {
             || error.code() == ErrorCode.OPERATION_UNSUPPORTED)) {
       walFailure.completeExceptionally(error);
     }
+  }
+
+  List<Duty> duties() {
+    return Stream.concat(coordinator.duties().stream(), streaming.duties().stream()).toList();
   }
 
   List<String> walDamage() {

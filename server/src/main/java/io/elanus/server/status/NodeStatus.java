@@ -24,8 +24,8 @@ public interface NodeStatus {
   /// Returns the reasons for which the process can serve nothing; empty if it can serve.
   List<String> problems();
 
-  /// Describes the stores and, in a cluster, the links that are stalled or failing. Reads of loaded
-  /// data may not need them.
+  /// Describes the stores and, in a cluster, the links that are stalled or failing, and the duties
+  /// that are failing or overdue. Reads of loaded data may not need them.
   List<String> storageProblems();
 
   /// Returns the outages of other roles that keep this process from serving some requests.

@@ -3,6 +3,7 @@ package io.elanus.testkit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -37,16 +38,17 @@ public final class EtcdServer implements AutoCloseable {
   }
 
   /// Starts a server that requires TLS with a client certificate signed by `authority`.
-  public static EtcdServer startWithTls(Path directory, Certificates.Pair identity, Path authority)
+  ///
+  /// @param flags further options of etcd
+  public static EtcdServer startWithTls(
+      Path directory, Certificates.Pair identity, Path authority, String... flags)
       throws IOException, InterruptedException {
-    EtcdServer server =
-        new EtcdServer(
-            directory,
-            List.of(
-                "--cert-file=" + identity.certificate(),
-                "--key-file=" + identity.key(),
-                "--trusted-ca-file=" + authority,
-                "--client-cert-auth"));
+    List<String> tlsOptions = new ArrayList<>(List.of(flags));
+    tlsOptions.add("--cert-file=" + identity.certificate());
+    tlsOptions.add("--key-file=" + identity.key());
+    tlsOptions.add("--trusted-ca-file=" + authority);
+    tlsOptions.add("--client-cert-auth");
+    EtcdServer server = new EtcdServer(directory, tlsOptions);
     server.start();
     return server;
   }

@@ -41,6 +41,8 @@ final class EtcdErrors {
       code = ErrorCode.IO_KEY_NOT_FOUND;
     } else if (message.contains("too large") || message.contains("too many operations")) {
       code = ErrorCode.PARAMETER_TOO_LARGE;
+    } else if (message.contains("database space exceeded")) {
+      message += "; " + EtcdSpace.REMEDY;
     }
     DbException error = DbException.withMessageSuffix(code, message).causedBy(cause);
     return isRejected(cause) ? error : error.asRetriable();

@@ -2,6 +2,8 @@ package io.elanus.adapter.etcd;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.HealthProblem;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.storage.meta.KeyRange;
@@ -19,6 +21,8 @@ import io.etcd.jetcd.ClientBuilder;
 import io.etcd.jetcd.kv.GetResponse;
 import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.WatchOption;
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContext;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +35,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLSocketFactory;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,9 +62,15 @@ public final class EtcdMetaStore implements MetaStore {
   private final Set<EtcdWatch> watches = ConcurrentHashMap.newKeySet();
   private final ClientEpoch epoch;
   private final TxnPipeline txns;
+  private final EtcdSpace space;
   private volatile boolean closed;
 
-  private EtcdMetaStore(EtcdConfig config, Threads threads, Rng rng, ClientBuilder builder) {
+  private EtcdMetaStore(
+      EtcdConfig config,
+      Threads threads,
+      Rng rng,
+      ClientBuilder builder,
+      @Nullable SSLSocketFactory tls) {
     this.config = config;
     this.keys = new EtcdKeys(config.root());
     this.connection =
@@ -80,6 +92,13 @@ public final class EtcdMetaStore implements MetaStore {
         config.rootPath() + "/clients/" + String.format(Locale.ROOT, "%016x", rng.nextLong());
     this.epoch = new ClientEpoch(connection, EtcdKeys.bytes(epochKey));
     this.txns = new TxnPipeline(connection, keys, epoch);
+    this.space =
+        new EtcdSpace(
+            config,
+            member ->
+                Futures.call(() ->
+                    connection.client().getMaintenanceClient().statusMember(member.toString())),
+            tls);
   }
 
   /// Creates a store that connects lazily. Requests fail with IO_FAILED while etcd is unreachable.
@@ -93,13 +112,16 @@ public final class EtcdMetaStore implements MetaStore {
             .keepaliveTime(PING_INTERVAL)
             .keepaliveTimeout(PING_TIMEOUT)
             .keepaliveWithoutCalls(true);
+    SSLSocketFactory tls = null;
     if (config.sslEnabled()) {
-      builder.sslContext(EtcdTls.context(config));
+      SslContext context = EtcdTls.context(config);
+      builder.sslContext(context);
+      tls = ((JdkSslContext) context).context().getSocketFactory();
     }
     if (config.authEnabled()) {
       builder.user(EtcdKeys.bytes(config.userName())).password(EtcdKeys.bytes(config.password()));
     }
-    return new EtcdMetaStore(config, threads, rng, builder);
+    return new EtcdMetaStore(config, threads, rng, builder, tls);
   }
 
   private static <T> CompletableFuture<T> translateErrors(CompletableFuture<T> result) {
@@ -213,6 +235,11 @@ public final class EtcdMetaStore implements MetaStore {
             EtcdErrors.isLeaseNotFound(failure)
                 ? CompletableFuture.completedFuture(null)
                 : CompletableFuture.failedFuture(EtcdErrors.translate(failure)));
+  }
+
+  @Override
+  public Optional<HealthProblem> checkSpace() {
+    return closed ? Optional.empty() : space.check();
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.elanus.engine.log;
 
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Duty;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -114,6 +115,11 @@ public interface WalLog extends AutoCloseable {
   /// Returns the id of the newest durable record, even if it has been truncated, or
   /// [MessageId#NONE] if nothing was ever appended.
   MessageId lastId();
+
+  /// Returns the work that this log retries by itself instead of failing a call. Does not block.
+  default List<Duty> duties() {
+    return List.of();
+  }
 
   /// Rejects further appends without waiting for those in flight, which still complete. Idempotent.
   @Override

@@ -5,6 +5,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Duty;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.memory.MemoryBudget;
@@ -114,7 +115,11 @@ public final class Coordinator implements AutoCloseable {
     this.deps = deps;
     CoordinatorDeps.Environment runtime = deps.runtime();
     this.store =
-        new FencedStore(deps.stores().meta(), deps.stores().guard(), options.maxMetadataBytes());
+        new FencedStore(
+            deps.stores().meta(),
+            deps.stores().guard(),
+            options.maxMetadataBytes(),
+            runtime.clock());
     store.budget().registerGauges(runtime.metrics());
     this.quotas = new QuotaCenter(runtime.clock());
     ChannelTerms terms = new ChannelTerms();
@@ -399,6 +404,14 @@ public final class Coordinator implements AutoCloseable {
   /// empty if there is neither. Does not block.
   public List<String> damage() {
     return Stream.concat(dataCoord.scrubber().problems().stream(), tso.problem().stream()).toList();
+  }
+
+  /// Returns the recurring work of this coordinator. Does not block.
+  public List<Duty> duties() {
+    List<Duty> duties = new ArrayList<>(dataCoord.duties());
+    duties.add(store.writes());
+    duties.addAll(deps.stores().guard().duties());
+    return duties;
   }
 
   /// Returns [Replicator#lastBackupMs]. Does not block.

@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Duty;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
@@ -25,6 +26,8 @@ import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.tail.ChannelTail;
 import io.elanus.role.streaming.tail.FollowerCursors;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -196,6 +199,13 @@ final class OwnedChannel {
 
   boolean isFlushing() {
     return flusher.isBusy();
+  }
+
+  List<Duty> duties() {
+    List<Duty> duties = new ArrayList<>(checkpointer.duties());
+    duties.add(flusher.duty());
+    duties.addAll(log.duties());
+    return duties;
   }
 
   @Nullable DbException damage() {

@@ -3,6 +3,7 @@ package io.elanus.role.streaming;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
+import io.elanus.base.loop.Duty;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Scheduler;
@@ -19,6 +20,7 @@ import io.elanus.role.streaming.tail.ChannelTail;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.WalRetention;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -44,6 +46,8 @@ final class RecoveryCheckpointer {
   private final Scheduler timeouts;
   private final Loop loop;
   private final Timers.Cancellable timer;
+  private final Duty checkpoints;
+  private final Duty truncations;
 
   /// The sequencer's state version that was last persisted. Versions start at 0, so -1 forces a
   /// write.
@@ -87,6 +91,8 @@ final class RecoveryCheckpointer {
     this.persistedPosition = storedPosition;
     this.loop = loop;
     this.persistedVersion = isStored ? 0 : -1;
+    this.checkpoints = new Duty(Duty.Kind.WAL_CHECKPOINT, threads.clock());
+    this.truncations = new Duty(Duty.Kind.WAL_TRUNCATION, threads.clock());
     this.timer = threads.timers().every(config.persistInterval(), loop, this::onTimer);
   }
 
@@ -95,21 +101,23 @@ final class RecoveryCheckpointer {
     Tasks.tryExecute(loop, this::onTimer);
   }
 
+  /// May be called on any thread.
+  List<Duty> duties() {
+    return List.of(checkpoints, truncations);
+  }
+
   private void onTimer() {
     if (!closed && persisting.isDone()) {
-      persisting = logFailure(persistState().thenRunAsync(this::startTruncation, loop));
+      persisting =
+          logFailure(
+              checkpoints.track(this, persistState()).thenRunAsync(this::startTruncation, loop));
     }
   }
 
   /// Truncation waits for the coordinator, so neither checkpoints nor a handover wait for it.
   private void startTruncation() {
     if (truncating.isDone()) {
-      truncating = truncate();
-      truncating.whenComplete((_, failure) -> {
-        if (failure != null && !closed) {
-          onFailure(failure);
-        }
-      });
+      truncating = truncations.track(this, truncate());
     }
   }
 
@@ -165,19 +173,24 @@ final class RecoveryCheckpointer {
 
   private CompletableFuture<Void> truncate(MessageId before) {
     return !closed && before.isAfter(truncatedBefore)
-        ? log.truncate(before).thenRunAsync(() -> truncatedBefore = before, loop)
+        ? log.truncate(before)
+            .thenRunAsync(() -> truncatedBefore = before, loop)
+            .whenComplete((_, failure) -> {
+              if (failure != null && !closed) {
+                onFailure(failure);
+              }
+            })
         : CompletableFuture.completedFuture(null);
   }
 
-  /// Retains everything if the coordinator fails or does not respond.
+  /// Fails if the coordinator does not permit deletions, or does not respond.
   private CompletableFuture<WalRetention.Retained> retainedForSecondaries() {
     CompletableFuture<WalRetention.Retained> retained =
         retention.retained(
             CallContext.background("truncate " + log.pchannel()),
             new WalRetention.FindRetained(log.pchannel()));
-    return timeouts
-        .withTimeout(RETENTION_TIMEOUT, retained, () -> DbException.of(ErrorCode.DEADLINE_EXCEEDED))
-        .exceptionally(_ -> WalRetention.Retained.EVERYTHING);
+    return timeouts.withTimeout(
+        RETENTION_TIMEOUT, retained, () -> DbException.of(ErrorCode.DEADLINE_EXCEEDED));
   }
 
   /// Stops the timer and attempts a final checkpoint, after which the future completes. Truncation

@@ -6,6 +6,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Duty;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Scheduler;
@@ -87,6 +88,11 @@ public final class StreamingNode implements StreamingService, WalTail, TailServi
     synchronized (lock) {
       return slots.isEmpty();
     }
+  }
+
+  /// Returns the recurring work of the open channels. Does not block.
+  public List<Duty> duties() {
+    return serving.values().stream().flatMap(channel -> channel.duties().stream()).toList();
   }
 
   /// Describes the channels whose WAL is damaged, and which therefore reject writes.

@@ -5,12 +5,14 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Duty;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Tasks;
 import io.elanus.base.loop.WorkPool;
+import io.elanus.base.time.Clock;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.log.WalErrors;
@@ -91,6 +93,7 @@ final class ObjectLog implements WalLog {
   private static final Duration MAX_OPEN = Duration.ofSeconds(5);
 
   private static final int PARALLEL_REQUESTS = 8;
+  private static final String FENCE_CHECK = "fence check";
   private static final Duration CHECK_RETRY_DELAY = Duration.ofMillis(200);
   private static final ExponentialBackoff REPEAT =
       new ExponentialBackoff(Duration.ofSeconds(1), Duration.ofSeconds(4));
@@ -101,6 +104,7 @@ final class ObjectLog implements WalLog {
   ///   they notice damage.
   record Deps(
       Loop loop,
+      Clock clock,
       Scheduler scheduler,
       Executor blocking,
       WorkPool packing,
@@ -119,6 +123,14 @@ final class ObjectLog implements WalLog {
                     }
                   },
                   blocking));
+    }
+
+    /// Passes `keys` to `delete`, the last one first and alone. The others are mostly of its kind, so
+    /// a store that denies their deletion gets one request instead of several.
+    CompletableFuture<Void> deleteAll(List<String> keys, Consumer<String> delete) {
+      int others = Math.max(0, keys.size() - 1);
+      return inParallel(keys.subList(others, keys.size()), delete)
+          .thenCompose(_ -> inParallel(keys.subList(0, others), delete));
     }
   }
 
@@ -210,6 +222,10 @@ final class ObjectLog implements WalLog {
   private final EpochLease lease;
   private final PackIndex packs;
   private final LogPacker packer;
+
+  /// Its tasks are the uploads, and the check of the fence that confirms them.
+  private final Duty duty;
+
   private final ArrayDeque<Upload> uploads = new ArrayDeque<>();
   private final ArrayDeque<Append> appends = new ArrayDeque<>();
   private final CompletableFuture<Void> drained = new CompletableFuture<>();
@@ -252,6 +268,7 @@ final class ObjectLog implements WalLog {
     this.lease = new EpochLease(deps, directory, fence);
     this.packs = packs;
     this.packer = new LogPacker(this, deps, directory);
+    this.duty = new Duty(Duty.Kind.WAL_UPLOADS, deps.clock);
     this.manifest = manifest.truncatedTo(manifest.start(), manifest.last());
     this.completeEnd = manifest.last();
     this.last = manifest.last();
@@ -266,6 +283,11 @@ final class ObjectLog implements WalLog {
   @Override
   public long term() {
     return fence.term();
+  }
+
+  @Override
+  public List<Duty> duties() {
+    return isClosed() ? List.of() : List.of(duty, shared.deletions());
   }
 
   @Override
@@ -428,6 +450,7 @@ final class ObjectLog implements WalLog {
       return;
     }
     upload.running++;
+    duty.begin(upload);
     lease.renewEarly();
     long startNanos = deps.budget.nanoTime();
     reviewLater(upload, startNanos);
@@ -463,6 +486,7 @@ final class ObjectLog implements WalLog {
     if (upload.isStored() || isClosed()) {
       return;
     }
+    duty.end(upload, failure);
     if (failure == null) {
       upload.transition(UploadState.UPLOADING, UploadState.STORED);
       upload.timer.cancel();
@@ -496,6 +520,7 @@ final class ObjectLog implements WalLog {
       return;
     }
     isChecking = true;
+    duty.begin(FENCE_CHECK);
     long stored = uploads.stream().takeWhile(Upload::isStored).count();
     int inParts = uploads.stream().skip(stored).findFirst().map(Upload::storedRecords).orElse(0);
     CompletableFuture<?> leased =
@@ -513,6 +538,7 @@ final class ObjectLog implements WalLog {
       return;
     }
     if (failure == null) {
+      duty.cancel(FENCE_CHECK);
       for (long i = 0; i < stored; i++) {
         acknowledge(uploads.remove());
       }
@@ -526,6 +552,7 @@ final class ObjectLog implements WalLog {
     } else if (state == State.DRAINING) {
       fail(closeReason());
     } else {
+      duty.end(FENCE_CHECK, failure);
       deps.scheduler.schedule(CHECK_RETRY_DELAY, this::check);
     }
   }
@@ -634,13 +661,12 @@ final class ObjectLog implements WalLog {
     return packs;
   }
 
-  /// Retains the last complete object. The future also waits for the deletions, and fails if those
-  /// of the shared objects do.
+  /// Retains the last complete object. The future also waits for the deletions.
   @Override
   public CompletableFuture<Void> truncate(MessageId before) {
     return whileOpen(() -> {
       truncating = truncating.exceptionally(_ -> null).thenCompose(_ -> moveStart(before));
-      return truncating.thenRun(shared::requireSwept);
+      return truncating;
     });
   }
 
@@ -664,7 +690,7 @@ final class ObjectLog implements WalLog {
   CompletableFuture<Void> sweep() {
     Manifest confirmed = manifest;
     return Futures.submit(deps.blocking, () -> directory.findObsolete(confirmed, swept))
-        .thenCompose(keys -> deps.inParallel(keys, this::deleteUnlessClosed))
+        .thenCompose(keys -> deps.deleteAll(keys, this::deleteUnlessClosed))
         .thenRun(() -> swept = confirmed.start());
   }
 

@@ -52,6 +52,7 @@ public final class ObjectWal implements WalBackend {
     this.deps =
         new ObjectLog.Deps(
             loop,
+            threads.clock(),
             scheduler,
             blocking,
             threads.pool("wal/pack", /* threads= */ 1, MAX_QUEUED_PACKS),

@@ -1,8 +1,9 @@
 package io.elanus.engine.log.object;
 
-import io.elanus.base.error.DbException;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Duty;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.log.object.SharedObject.Member;
 import io.elanus.engine.log.object.SharedObject.Part;
@@ -15,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,17 +51,19 @@ final class SharedUploads {
   private final ObjectStore objects;
   private final ObjectLog.Deps deps;
   private final Map<PChannel, ObjectLog> logs;
+  private final Duty deletions;
   private long uploaded;
   private int running;
   private boolean isSweepPending;
   private boolean isSweeping;
-  private volatile @Nullable DbException sweepFailure;
+  private int failedSweeps;
 
   /// Creates the uploads of a live view of the latest handle of each log.
   SharedUploads(ObjectStore objects, ObjectLog.Deps deps, Map<PChannel, ObjectLog> logs) {
     this.objects = objects;
     this.deps = deps;
     this.logs = logs;
+    this.deletions = new Duty(Duty.Kind.WAL_TRUNCATION, deps.clock());
   }
 
   /// Uses the turn of `first` in the budget for its records and those of other logs. Returns false
@@ -131,12 +133,9 @@ final class SharedUploads {
     }
   }
 
-  /// Throws the error of the last sweep, if it has failed. Thread-safe.
-  void requireSwept() {
-    DbException failure = sweepFailure;
-    if (failure != null) {
-      throw failure;
-    }
+  /// Returns the progress of the sweeps. Thread-safe.
+  Duty deletions() {
+    return deletions;
   }
 
   private void sweep(PChannel pchannel) {
@@ -147,18 +146,20 @@ final class SharedUploads {
     }
     isSweeping = true;
     Sweep sweep = new Sweep(Map.copyOf(logs));
+    deletions.begin(this);
     Futures.submit(deps.blocking(), () -> sweep.findObsolete(pchannel))
-        .thenCompose(keys -> deps.inParallel(keys, objects::delete))
+        .thenCompose(keys -> deps.deleteAll(keys, objects::delete))
         .whenCompleteAsync(
             (_, failure) -> {
               isSweeping = false;
-              if (failure != null && sweepFailure == null) {
+              deletions.end(this, failure);
+              failedSweeps = failure == null ? 0 : failedSweeps + 1;
+              if (failure != null && RetryPolicy.isWorthLogging(failedSweeps)) {
                 LOG.atWarn()
                     .log(
                         "failed to delete shared WAL objects, retrying: {}",
                         Futures.unwrap(failure).getMessage());
               }
-              sweepFailure = failure == null ? null : Futures.errorOf(failure);
               if (failure != null || sweep.hasOwnLeft) {
                 sweepLater(pchannel);
               }

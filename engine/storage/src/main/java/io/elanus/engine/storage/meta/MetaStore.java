@@ -1,5 +1,6 @@
 package io.elanus.engine.storage.meta;
 
+import io.elanus.base.error.HealthProblem;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -92,6 +93,12 @@ public interface MetaStore extends AutoCloseable {
   ///
   /// @return a future that completes when the lease's keys have been deleted
   CompletableFuture<Void> revokeLease(LeaseId lease);
+
+  /// Returns a problem if the store has a quota of its own, and has reached or nearly reached it. A
+  /// store that does not respond has none. Blocks for some seconds at most.
+  default Optional<HealthProblem> checkSpace() {
+    return Optional.empty();
+  }
 
   /// Blocks until accepted transactions have completed, then releases the store. Idempotent.
   @Override

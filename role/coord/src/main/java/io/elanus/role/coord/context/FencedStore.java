@@ -2,7 +2,10 @@ package io.elanus.role.coord.context;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Duty;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.time.Clock;
+import io.elanus.base.time.SystemClock;
 import io.elanus.engine.storage.meta.Compare;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
@@ -46,19 +49,22 @@ public final class FencedStore {
   private final MetaStore store;
   private final MetadataGuard guard;
   private final MetadataBudget budget;
+  private final Duty writes;
   private final Invariants invariants = new Invariants();
   private volatile long term;
   private volatile byte[] termValue = new byte[0];
   private final CompletableFuture<Void> lost = new CompletableFuture<>();
 
-  /// Creates a view whose [MetadataBudget] is unlimited.
+  /// Creates a view whose [MetadataBudget] is unlimited, and whose [#writes] follow the system
+  /// clock.
   public FencedStore(MetaStore store) {
-    this(store, MetadataGuard.NONE, Long.MAX_VALUE);
+    this(store, MetadataGuard.NONE, Long.MAX_VALUE, SystemClock.INSTANCE);
   }
 
   /// Creates a view that reports changes of the catalog and the segment catalog to `guard`, and
   /// whose [MetadataBudget] has a limit of `maxMetadataBytes`.
-  public FencedStore(MetaStore store, MetadataGuard guard, long maxMetadataBytes) {
+  public FencedStore(MetaStore store, MetadataGuard guard, long maxMetadataBytes, Clock clock) {
+    this.writes = new Duty(Duty.Kind.METADATA_WRITES, clock);
     this.guard = guard;
     this.store = store;
     this.budget = new MetadataBudget(maxMetadataBytes);
@@ -73,6 +79,12 @@ public final class FencedStore {
   /// Returns the budget, which counts the records that are written or read by [#prefix].
   public MetadataBudget budget() {
     return budget;
+  }
+
+  /// Returns the duty of writing. All writes are one task, because not each is repeated, whereas
+  /// the TSO writes every few seconds.
+  public Duty writes() {
+    return writes;
   }
 
   /// Zero-pads a non-negative id so that keys sort in numeric order.
@@ -148,8 +160,8 @@ public final class FencedStore {
     changes.puts().forEach(put -> budget.add(put.key(), put.value()));
     changes.deletes().forEach(delete -> budget.remove(delete.range()));
     List<Compare> ownTerm = List.of(new Compare.Value(TERM_KEY, termValue));
-    return store
-        .txn(new Txn(ownTerm, changes.puts(), changes.deletes()))
+    return writes
+        .track(this, store.txn(new Txn(ownTerm, changes.puts(), changes.deletes())))
         .thenCompose(result -> {
           if (!result.succeeded()) {
             DbException error = deposedError("term " + term + " is over");

@@ -1,5 +1,7 @@
 package io.elanus.role.coord.context;
 
+import io.elanus.base.loop.Duty;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /// Keeps a coordinator from acting on metadata that does not describe the WAL and the object store,
@@ -37,6 +39,11 @@ public interface MetadataGuard extends AutoCloseable {
   /// Returns whether objects that the metadata does not know may be data that it has lost.
   default boolean keepsOrphans() {
     return false;
+  }
+
+  /// Returns the recurring work of this guard.
+  default List<Duty> duties() {
+    return List.of();
   }
 
   @Override

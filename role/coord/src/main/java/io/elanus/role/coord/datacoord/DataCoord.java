@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Duty;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.compaction.CompactionJobs;
@@ -376,6 +377,11 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
 
   public Scrubber scrubber() {
     return scrubber;
+  }
+
+  /// Returns the recurring work. May be called on any thread.
+  public List<Duty> duties() {
+    return List.of(gc.duty(), scrubber.duty());
   }
 
   // Methods for ImportCoord.

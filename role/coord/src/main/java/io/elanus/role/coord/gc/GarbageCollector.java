@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.loop.Duty;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
@@ -31,6 +32,7 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SnapshotMeta;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -67,7 +69,7 @@ import org.slf4j.LoggerFactory;
 /// [MetadataGuard] says so, if they trip the [OrphanBreaker], or if the files of a live segment are
 /// missing, since an orphan may be the segment that replaced it.
 ///
-/// Confined to the coordinator's data loop, except for [#heldOrphans].
+/// Confined to the coordinator's data loop, except for [#heldOrphans] and [#duty].
 public final class GarbageCollector {
   private static final Logger log = LoggerFactory.getLogger(GarbageCollector.class);
   private static final Duration RETRY_DELAY = Duration.ofSeconds(30);
@@ -84,7 +86,11 @@ public final class GarbageCollector {
   /// Every key that the server writes has an id as its second component.
   private static final Pattern OWN_KEY = Pattern.compile("[^/]+/[0-9]+/.+");
 
+  /// The task of the scan for orphans. Each deletion is a task too.
+  private static final String SCAN = "scan";
+
   private final DataLoop loop;
+  private final Duty duty;
   private final Invariants invariants;
   private final CatalogView catalog;
   private final SegmentCatalog segments;
@@ -131,6 +137,7 @@ public final class GarbageCollector {
       SnapshotCapturer capturer,
       Supplier<ImportHolds> holds) {
     this.loop = deps.loop();
+    this.duty = new Duty(Duty.Kind.GARBAGE_COLLECTION, loop.clock());
     this.invariants = loop.invariants();
     this.catalog = deps.catalog();
     this.segments = deps.segments();
@@ -163,7 +170,11 @@ public final class GarbageCollector {
         collectionDropped(state.id());
       }
     }
-    scheduleScan();
+    scheduleScan(config.interval());
+  }
+
+  public Duty duty() {
+    return duty;
   }
 
   /// Stops scanning and starts no further deletions.
@@ -196,6 +207,7 @@ public final class GarbageCollector {
   /// Deletes the `keys` and everything under the `prefixes` off the loop, retrying failures, and
   /// then runs `onDeleted`.
   private void delete(List<String> prefixes, List<String> keys, Runnable onDeleted) {
+    Object task = new Object();
     Supplier<Boolean> deletion =
         () -> {
           List<String> listed = new ArrayList<>();
@@ -208,6 +220,7 @@ public final class GarbageCollector {
               throw DbException.of(ErrorCode.CANCELED);
             }
             objects.delete(key);
+            duty.progress(task);
           }
           loop.post(onDeleted);
           return true;
@@ -219,7 +232,7 @@ public final class GarbageCollector {
         () ->
             closed
                 ? CompletableFuture.completedFuture(true)
-                : guard.beforeDelete().thenCompose(_ -> loop.blocking(deletion)));
+                : duty.track(task, guard.beforeDelete().thenCompose(_ -> loop.blocking(deletion))));
   }
 
   /// Schedules the removal of a collection's dropped segments and obsolete delta logs. Idempotent.
@@ -445,9 +458,9 @@ public final class GarbageCollector {
                 }));
   }
 
-  private void scheduleScan() {
+  private void scheduleScan(Duration delay) {
     if (!closed) {
-      scanTimer = loop.schedule(config.interval(), this::scan);
+      scanTimer = loop.schedule(delay, this::scan);
     }
   }
 
@@ -455,6 +468,7 @@ public final class GarbageCollector {
   /// scan.
   private void scan() {
     Set<String> expected = livePaths();
+    duty.begin(SCAN);
     loop.finish(
         loop.blocking(() -> {
           TreeMap<String, Long> found = new TreeMap<>();
@@ -465,6 +479,7 @@ public final class GarbageCollector {
           return found;
         }),
         (found, error) -> {
+          duty.end(SCAN, error);
           // The listing takes time, during which segments come and go. Only one that was live both
           // before and after it must have been listed, and only the catalog as of now has the
           // references to all the files that it found.
@@ -472,7 +487,10 @@ public final class GarbageCollector {
             expected.retainAll(livePaths());
             removeOrphans(found, /* hasMissing= */ !found.keySet().containsAll(expected));
           }
-          scheduleScan();
+          scheduleScan(
+              error == null
+                  ? config.interval()
+                  : Collections.min(List.of(config.interval(), RETRY_DELAY)));
         });
   }
 
@@ -493,6 +511,7 @@ public final class GarbageCollector {
         sizes.merge(directoryOf(stat.key(), depth), stat.sizeBytes(), Long::sum);
       }
     }
+    duty.progress(SCAN);
   }
 
   /// Returns the number of orphaned paths that the last scan would have deleted, but held.

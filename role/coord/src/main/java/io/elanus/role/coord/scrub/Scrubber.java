@@ -5,6 +5,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.loop.Duty;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.object.ObjectVerifier;
@@ -35,10 +36,12 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -57,7 +60,10 @@ import org.slf4j.LoggerFactory;
 /// indexes rebuilt and damaged segments quarantined, and reports other damage until the file is
 /// intact or unreferenced. The next coordinator inherits that damage and an unfinished pass.
 ///
-/// Confined to the coordinator's data loop, except for [#verifyAll] and [#problems].
+/// A file that is missing or that the store fails to read is *doubtful*, because a gateway may
+/// answer 404 for a while. It is verified again every few seconds, until it is intact or corrupt.
+///
+/// Confined to the coordinator's data loop, except for [#verifyAll], [#problems] and [#duty].
 public final class Scrubber {
   private static final Logger log = LoggerFactory.getLogger(Scrubber.class);
 
@@ -77,6 +83,15 @@ public final class Scrubber {
 
   private static final Duration PRUNE_INTERVAL = Duration.ofSeconds(5);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+
+  private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(5);
+
+  /// The failures that end a round of rechecks, which bounds the cost of files that are lost.
+  private static final int MAX_FAILED_RECHECKS = 8;
+
+  /// The task that is pending while the store fails to read a doubtful file. Each running
+  /// verification is a task too, and only the end of a pass is a success.
+  private static final String UNREADABLE = "unreadable";
 
   /// The cost of a small file, which bounds the rate of requests.
   private static final long MIN_FILE_BYTES = 256 << 10;
@@ -101,6 +116,11 @@ public final class Scrubber {
   /// The paths of the suspect files, which are verified one after the other.
   private final Set<String> suspects = new HashSet<>();
 
+  /// The paths of the doubtful files, in the order of their next verification.
+  private final SequencedSet<String> doubtful = new LinkedHashSet<>();
+
+  private final Duty duty;
+  private boolean isRechecking;
   private CompletableFuture<?> lastSuspect = CompletableFuture.completedFuture(null);
 
   private Pass pass = new Pass();
@@ -115,6 +135,10 @@ public final class Scrubber {
 
     boolean isLoss() {
       return file.format() != Format.INDEX && ObjectVerifier.isDamage(error);
+    }
+
+    boolean isUnreadable() {
+      return !ObjectVerifier.isDamage(error);
     }
 
     DamagedFile report() {
@@ -133,6 +157,7 @@ public final class Scrubber {
       BiConsumer<SegmentMeta, String> rebuildIndex) {
     this.loop = deps.loop();
     this.deps = deps;
+    this.duty = new Duty(Duty.Kind.SCRUB, loop.clock());
     this.store = context.store();
     this.saved = new ScrubStore(store, loop, findings);
     this.verifier = context.deps().stores().verifier();
@@ -170,6 +195,7 @@ public final class Scrubber {
             .thenApply(
                 found -> found.map(entry -> WireJson.read(entry.value(), Long.class)).orElse(0L)),
         (lastMs, error) -> {
+          duty.inherit(error == null ? lastMs : 0);
           if (!pass.isRunning) {
             long elapsedMs = Math.abs(loop.wallMs() - (error == null ? lastMs : 0));
             schedulePass(config.interval().minusMillis(elapsedMs));
@@ -329,6 +355,10 @@ public final class Scrubber {
                 .formatted(losses.size(), losses.getFirst().file().path()));
   }
 
+  public Duty duty() {
+    return duty;
+  }
+
   /// Returns the losses that affect clients, which those of a retained collection do not.
   private List<Finding> losses() {
     return findings.values().stream()
@@ -359,17 +389,21 @@ public final class Scrubber {
   /// Verifies a file. The future completes on the loop, once a change of its state is recorded.
   private CompletableFuture<?> verify(CollectionId collection, DataFile file, LongConsumer onRead) {
     CompletableFuture<Boolean> hasChanged = new CompletableFuture<>();
+    Object task = new Object();
+    LongConsumer onProgress =
+        onRead.andThen(readBytes::increment).andThen(_ -> duty.progress(task));
+    duty.begin(task);
     loop.finish(
         loop.blocking(() -> {
-          verifier.verify(
-              file.format(), file.path(), file.summary(), onRead.andThen(readBytes::increment));
+          verifier.verify(file.format(), file.path(), file.summary(), onProgress);
           return true;
         }),
         (_, error) -> {
-          if (error != null) {
-            onFailure(new Finding(collection, file, error));
-          }
-          hasChanged.complete(error != null || findings.remove(file.path()) != null);
+          duty.cancel(task);
+          hasChanged.complete(
+              error == null
+                  ? findings.remove(file.path()) != null
+                  : onFailure(new Finding(collection, file, error)));
         });
     return hasChanged.thenCompose(
         changed -> changed ? quarantine(file).thenCompose(_ -> saved.saveDamage()) : hasChanged);
@@ -402,15 +436,29 @@ public final class Scrubber {
                 .thenApply(_ -> true));
   }
 
-  private void onFailure(Finding finding) {
+  /// Records a failed verification, and returns false if it has revealed nothing new.
+  private boolean onFailure(Finding finding) {
     DataFile file = finding.file();
     // Garbage collection may have deleted the file since it was listed.
     if (finding.error().code() == ErrorCode.CANCELED || !isReferenced(finding)) {
-      return;
+      return false;
     }
+    Finding known = findings.get(file.path());
     // An outage of the store must not hide known damage.
-    findings.merge(
-        file.path(), finding, (old, _) -> old.isLoss() && !finding.isLoss() ? old : finding);
+    boolean keepsKnown = known != null && known.isLoss() && !finding.isLoss();
+    if (!keepsKnown) {
+      findings.put(file.path(), finding);
+    }
+    if (!finding.isRebuilt() && finding.error().code() != ErrorCode.DATA_INTEGRITY) {
+      if (finding.isUnreadable() && !keepsKnown) {
+        duty.end(UNREADABLE, finding.error());
+      }
+      doubtful.add(file.path());
+      recheckLater();
+      if (keepsKnown || (known != null && known.error().code() == finding.error().code())) {
+        return false;
+      }
+    }
     (finding.isLoss() ? log.atError() : log.atWarn())
         .addKeyValue("reason", finding.error().getMessage())
         .addKeyValue("contents", file.contents().get())
@@ -424,6 +472,42 @@ public final class Scrubber {
         schedulePass(MIN_DELAY);
       }
       startPruning();
+    }
+    return true;
+  }
+
+  private void recheckLater() {
+    if (!isRechecking) {
+      isRechecking = true;
+      loop.schedule(
+          RECHECK_INTERVAL,
+          () -> {
+            doubtful.retainAll(findings.keySet());
+            recheck(Math.min(MAX_FAILED_RECHECKS, doubtful.size()));
+          });
+    }
+  }
+
+  /// Verifies doubtful files until `failures` of them have remained so.
+  private void recheck(int failures) {
+    while (failures > 0 && !doubtful.isEmpty()) {
+      String path = doubtful.removeFirst();
+      Finding known = findings.get(path);
+      if (known != null) {
+        loop.finish(
+            verify(known.collection(), known.file(), _ -> {}),
+            (_, _) -> recheck(doubtful.contains(path) ? failures - 1 : failures));
+        return;
+      }
+    }
+    if (doubtful.stream()
+        .map(findings::get)
+        .noneMatch(each -> each != null && each.isUnreadable())) {
+      duty.cancel(UNREADABLE);
+    }
+    isRechecking = false;
+    if (!doubtful.isEmpty()) {
+      recheckLater();
     }
   }
 
@@ -540,6 +624,9 @@ public final class Scrubber {
           .addKeyValue("bytes", bytes.get())
           .addKeyValue("failed", findings.size())
           .log("scrub finished");
+      if (findings.values().stream().noneMatch(Finding::isUnreadable)) {
+        duty.end(UNREADABLE, /* failure= */ null);
+      }
       boolean isClean = findings.values().stream().allMatch(Finding::isRebuilt);
       if (isClean) {
         store.put(LAST_PASS_KEY, WireJson.write(loop.wallMs()));

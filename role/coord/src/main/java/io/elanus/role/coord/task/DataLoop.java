@@ -68,6 +68,10 @@ public final class DataLoop {
     return scheduler;
   }
 
+  public Clock clock() {
+    return clock;
+  }
+
   public long nanoTime() {
     return clock.nanoTime();
   }

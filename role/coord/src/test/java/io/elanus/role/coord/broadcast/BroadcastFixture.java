@@ -5,6 +5,7 @@ import io.elanus.base.id.PChannel;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.random.Rng;
+import io.elanus.base.time.SystemClock;
 import io.elanus.base.trace.Span;
 import io.elanus.engine.storage.meta.FaultyMetaStore;
 import io.elanus.engine.storage.meta.KeyRange;
@@ -73,7 +74,8 @@ final class BroadcastFixture {
     /// The names of the messages whose callbacks this instance has completed, in order.
     final List<String> applied = new ArrayList<>();
 
-    final FencedStore store = new FencedStore(meta, MetadataGuard.NONE, maxMetadataBytes);
+    final FencedStore store =
+        new FencedStore(meta, MetadataGuard.NONE, maxMetadataBytes, SystemClock.INSTANCE);
     final Broadcaster broadcaster;
     CompletableFuture<Void> ready = CompletableFuture.completedFuture(null);
     ClusterRole role = ClusterRole.PRIMARY;

@@ -21,10 +21,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// Tests what the scrub of a new coordinator inherits.
+/// Tests how long the scrub remembers damage, and what that of a new coordinator inherits.
 class ScrubTakeoverTest {
   private final DataCoordFixture fixture = new DataCoordFixture(1);
   private final Set<String> damaged = new TreeSet<>();
+  private final Set<String> missing = new TreeSet<>();
   private final List<String> verified = new ArrayList<>();
   private boolean isStoreDown;
   private long fileBytes;
@@ -37,6 +38,9 @@ class ScrubTakeoverTest {
             throw DbException.of(ErrorCode.IO_FAILED);
           }
           verified.add(path);
+          if (missing.contains(path)) {
+            throw DbException.of(ErrorCode.IO_KEY_NOT_FOUND);
+          }
           onRead.accept(fileBytes);
           if (damaged.contains(path)) {
             throw DbException.corruptObject(path, "a bit has flipped");
@@ -64,6 +68,39 @@ class ScrubTakeoverTest {
     damaged.clear();
     takeOver();
     assertNothingKnown();
+  }
+
+  @Test
+  void fileThatWasMissingOnlyBrieflyIsClearedWithinSeconds() {
+    String lost = fixture.flush(1, /* rows= */ 100).path();
+    String intact = fixture.flush(2, /* rows= */ 100).path();
+    missing.addAll(List.of(lost, intact));
+    assertThat(scrub().damaged()).hasSize(2);
+    takeOver();
+    fixture.threads.advance(Duration.ofSeconds(20));
+
+    missing.remove(intact);
+    fixture.threads.advance(Duration.ofSeconds(6));
+    assertThat(poll(/* start= */ false).damaged()).hasSize(1);
+    assertThat(fixture.dataCoord.scrubber().problems()).singleElement().asString().contains(lost);
+    assertThat(storedKeys()).isEqualTo(1);
+
+    missing.clear();
+    fixture.threads.advance(Duration.ofSeconds(6));
+    assertNothingKnown();
+  }
+
+  @Test
+  void rechecksOfLostFilesAreBoundedAndReachEveryFile() {
+    for (int id = 1; id <= 24; id++) {
+      fixture.flushDeltaLog(id, SHARD_0, /* entries= */ 1, /* minTs= */ id, /* maxTs= */ id);
+      missing.add("deltas/" + COLLECTION_ID + "/" + SHARD_0 + "/" + id);
+    }
+    scrub();
+    verified.clear();
+    fixture.threads.advance(Duration.ofSeconds(16));
+
+    assertThat(verified).containsExactlyInAnyOrderElementsOf(missing);
   }
 
   @Test

@@ -2,6 +2,8 @@ package io.elanus.role.streaming.flush;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Duty;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
@@ -13,6 +15,7 @@ import io.elanus.base.time.Timers;
 import io.elanus.wire.service.CallContext;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -35,6 +38,7 @@ final class FlushRetrier {
   private final Clock clock;
   private final Rng rng;
   private final FlushMetrics metrics;
+  private final Duty duty;
   private boolean stopped;
 
   FlushRetrier(String name, Loop loop, Threads threads, Rng rng, FlushMetrics metrics) {
@@ -43,6 +47,12 @@ final class FlushRetrier {
     this.clock = threads.clock();
     this.rng = rng;
     this.metrics = metrics;
+    this.duty = new Duty(Duty.Kind.FLUSH, clock);
+  }
+
+  /// Returns the duty whose tasks are the operations. May be called on any thread.
+  Duty duty() {
+    return duty;
   }
 
   /// Handles an outcome at once if it is known on the loop. The flusher would otherwise suspend for
@@ -67,13 +77,26 @@ final class FlushRetrier {
       String operation,
       Predicate<DbException> isPermanent,
       Supplier<CompletableFuture<T>> attempt) {
+    Object task = new Object();
     return scheduler.retryWhile(
         () -> !stopped,
-        attempt,
-        (cause, retries) ->
-            cause instanceof DbException e && isPermanent.test(e)
-                ? null
-                : onRetry(operation, cause, retries));
+        () -> track(task, Futures.call(attempt)),
+        (cause, retries) -> {
+          if (cause instanceof DbException e && isPermanent.test(e)) {
+            duty.cancel(task);
+            return null;
+          }
+          return onRetry(operation, cause, retries);
+        });
+  }
+
+  /// What succeeds at once, such as buffering an insert, says nothing about the stores.
+  private <T> CompletableFuture<T> track(Object task, CompletableFuture<T> attempt) {
+    if (attempt.state() == Future.State.SUCCESS) {
+      duty.cancel(task);
+      return attempt;
+    }
+    return duty.track(task, attempt);
   }
 
   /// Like [#call], but passes each attempt a context with a new deadline.

@@ -7,6 +7,7 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Duty;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Tasks;
@@ -308,6 +309,10 @@ public final class Flusher {
   /// Returns a time tick such that the coordinator knows every segment that was sealed up to it.
   public HybridTs processedTick() {
     return processedTick;
+  }
+
+  public Duty duty() {
+    return retry.duty();
   }
 
   /// Returns whether a replay, a flush or a checkpoint is running or due.

@@ -2,6 +2,7 @@ package io.elanus.role.streaming.recovery;
 
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Duty;
 import io.elanus.engine.log.Gap;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalReader;
@@ -25,6 +26,11 @@ public final class RepairedLog implements WalLog {
   /// Returns `log` without the records in `gaps`, which are in log order.
   public static WalLog of(WalLog log, List<Gap> gaps) {
     return gaps.isEmpty() ? log : new RepairedLog(log, gaps);
+  }
+
+  @Override
+  public List<Duty> duties() {
+    return log.duties();
   }
 
   @Override
