@@ -15,11 +15,22 @@ groups:
         annotations:
           summary: "No coordinator of {{ $labels.job }} is active, so writes and DDL fail."
       - alert: ElanusHealthProblem
-        expr: elanus_health_problem > 0
+        expr: elanus_health_problem{cause=""} > 0
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports that {{ $labels.subject }} is {{ $labels.state }}."
+      - alert: ElanusDutyFailing
+        expr: elanus_health_problem{cause!="",subject!="etcd"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reports that {{ $labels.subject }} is {{ $labels.state }}: {{ $labels.cause }}."
+      - alert: ElanusEtcdFull
+        expr: max by (job, state, cause) (elanus_health_problem{subject="etcd"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The etcd of {{ $labels.job }} is {{ $labels.state }}: {{ $labels.cause }}."
       - alert: ElanusProcessWithdrawn
         expr: elanus_health_withdrawn > 0
         for: 1m

@@ -39,6 +39,26 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations: {summary: "a has withdrawn from service. Its /readyz has the reason."}
+  # Each problem fires only its own alert, and two coordinators that see a full etcd fire one.
+  - interval: 1m
+    input_series:
+      - {series: 'elanus_health_problem{instance="a",subject="WAL truncation",state="failing",cause="access denied"}', values: _x11 1x20}
+      - {series: 'elanus_health_problem{job="elanus",instance="a",subject="etcd",state="full",cause="NOSPACE"}', values: _x11 1x20}
+      - {series: 'elanus_health_problem{job="elanus",instance="b",subject="etcd",state="full",cause="NOSPACE"}', values: _x11 1x20}
+    alert_rule_test:
+      - {alertname: ElanusDutyFailing, eval_time: 10m, exp_alerts: []}
+      - {alertname: ElanusEtcdFull, eval_time: 10m, exp_alerts: []}
+      - {alertname: ElanusHealthProblem, eval_time: 28m, exp_alerts: []}
+      - alertname: ElanusDutyFailing
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, subject: WAL truncation, state: failing, cause: access denied}
+            exp_annotations: {summary: "a reports that WAL truncation is failing: access denied."}
+      - alertname: ElanusEtcdFull
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: elanus, state: full, cause: NOSPACE}
+            exp_annotations: {summary: "The etcd of elanus is full: NOSPACE."}
   # Process b withdraws only once.
   - interval: 1m
     input_series:

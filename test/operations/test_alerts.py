@@ -17,8 +17,8 @@ import pytest
 import yaml
 
 from harness import ROOT, CallFailed, rest
-from harness.cluster import TWO_OF_EACH, Cluster, blocked_loop, debug_option
-from harness.network import Namespaces
+from harness.cluster import PORT, TWO_OF_EACH, Cluster, blocked_loop, debug_option
+from harness.network import Loopback, Namespaces
 from harness.operations import WEST, create, flush, segments
 from harness.process import BOUND_TO_PARENT, free_port, wait_for
 from harness.server import simd_environment, standalone
@@ -202,7 +202,7 @@ def highest_effort(site):
     yield from search_with_effort(site, 64, until="elanus_proxy_search_effort")
 
 
-@scenario("IndexFailed", "TasksFailing", "FlushFailing")
+@scenario("IndexFailed", "TasksFailing", "FlushFailing", "DutyFailing")
 def unwritable_objects(site):
     server = site.standalone()
     yield
@@ -311,6 +311,20 @@ def blocked_channel(site):
     site.enter_context(blocked_loop(server, "streaming/sequencer/.*", port))
     with pytest.raises(CallFailed):
         rest.call(server.uri, "partitions/create", {"collectionName": "notes", "partitionName": "late"}, timeout=10)
+
+
+@scenario("EtcdFull", marks=[pytest.mark.deadline])
+def full_etcd(site):
+    def etcd(path, **body):
+        with rest.HTTP.open(f"http://{cluster.of('etcd')[0].address}:{PORT}/v3/{path}", json.dumps(body).encode(), 30) as response:
+            return json.load(response)
+
+    cluster = site.enter_context(Cluster(Loopback(), {"node": 1}, store_replicas=1))
+    cluster.start()
+    cluster.await_healthy()
+    site.targets = cluster.roles()
+    yield
+    etcd("maintenance/alarm", action="ACTIVATE", alarm="NOSPACE", memberID=etcd("maintenance/status")["header"]["member_id"])
 
 
 @scenario("HealthProblem", "ProcessWithdrawn", "ProcessFlapping", "DiskAlmostFull", "NoActiveCoordinator", marks=[pytest.mark.deadline])
