@@ -152,7 +152,11 @@ final class SharedUploads {
         .whenCompleteAsync(
             (_, failure) -> {
               isSweeping = false;
-              deletions.end(this, failure);
+              if (failure == null) {
+                deletions.cancel(this); // It does not show that a log has been truncated.
+              } else {
+                deletions.end(this, failure);
+              }
               failedSweeps = failure == null ? 0 : failedSweeps + 1;
               if (failure != null && RetryPolicy.isWorthLogging(failedSweeps)) {
                 LOG.atWarn()
