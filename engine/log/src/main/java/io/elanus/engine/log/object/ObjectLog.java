@@ -125,8 +125,8 @@ final class ObjectLog implements WalLog {
                   blocking));
     }
 
-    /// Passes `keys` to `delete`, the last one first and alone. The others are mostly of its kind, so
-    /// a store that denies their deletion gets one request instead of several.
+    /// Passes `keys` to `delete`, the last one first and alone. The others are mostly of its kind,
+    /// so a store that denies their deletion gets one request instead of several.
     CompletableFuture<Void> deleteAll(List<String> keys, Consumer<String> delete) {
       int others = Math.max(0, keys.size() - 1);
       return inParallel(keys.subList(others, keys.size()), delete)
