@@ -15,7 +15,10 @@ import java.util.TreeMap;
 final class SettingGuards {
   /// These turn off a protection for one emergency, but a file or a variable outlasts that.
   private static final List<String> OVERRIDES =
-      List.of("elanus.storage.forceStart", "elanus.gc.forceOrphanRemoval");
+      List.of(
+          "elanus.storage.forceStart",
+          "elanus.gc.forceOrphanRemoval",
+          "elanus.cluster.replaceSecret");
 
   private SettingGuards() {}
 

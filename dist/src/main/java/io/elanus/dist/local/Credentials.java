@@ -86,6 +86,8 @@ final class Credentials {
   /// Returns the settings of a role that are not secret.
   Map<String, String> settings() {
     return Map.of(
+        "elanus.cluster.replaceSecret", // No other cluster can reach this etcd.
+        "true",
         "etcd.ssl.enabled",
         "true",
         "etcd.ssl.tlsCACert",

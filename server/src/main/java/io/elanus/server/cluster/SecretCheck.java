@@ -29,8 +29,11 @@ import org.slf4j.LoggerFactory;
 /// | The stored hash | The process |
 /// | --- | --- |
 /// | is missing, or is that of its secret | joins |
-/// | is another, and the cluster has no session for [#QUIET_TIME] | replaces it and joins |
-/// | is another, and a session outlasts the TTL or this process has been a member | is refused |
+/// | is another | is refused |
+/// | is another, the process may replace it, and the cluster has no session for [#QUIET_TIME] | replaces it and joins |
+///
+/// The absence of sessions alone is no reason to replace it. The members may only be restarting or
+/// cut off, and would then be locked out by a process that has been waiting for them to leave.
 ///
 /// Thread-safe, but [#admit] must not be called before its previous call has completed.
 public final class SecretCheck implements SessionKeeper.Admission {
@@ -48,6 +51,7 @@ public final class SecretCheck implements SessionKeeper.Admission {
   private final MetaStore meta;
   private final Threads threads;
   private final Duration ttl;
+  private final boolean mayReplace;
   private final Executor blocking;
   private final CompletableFuture<Throwable> refusal = new CompletableFuture<>();
 
@@ -59,7 +63,11 @@ public final class SecretCheck implements SessionKeeper.Admission {
   private volatile byte @Nullable [] verified;
 
   /// Creates a check for a process with `secret`, which is empty if it has none.
-  public SecretCheck(MetaStore meta, Threads threads, Duration ttl, String secret) {
+  ///
+  /// @param mayReplace whether it may change the secret of a stopped cluster when it first joins
+  public SecretCheck(
+      MetaStore meta, Threads threads, Duration ttl, String secret, boolean mayReplace) {
+    this.mayReplace = mayReplace;
     this.meta = meta;
     this.threads = threads;
     this.ttl = ttl;
@@ -90,7 +98,7 @@ public final class SecretCheck implements SessionKeeper.Admission {
                 return CompletableFuture.completedFuture(
                     Txn.builder().when(new Compare.Value(KEY, hash)).put(KEY, hash).build());
               }
-              if (hasBeenMember) {
+              if (hasBeenMember || !mayReplace) {
                 return refuse();
               }
               log.atWarn()
@@ -155,7 +163,8 @@ public final class SecretCheck implements SessionKeeper.Admission {
             ErrorCode.OPERATION_UNSUPPORTED,
             "the cluster's processes have another elanus.cluster.secret, so this one does not join."
                 + " Give it the same secret, or its own etcd.rootPath and minio.rootPath if it"
-                + " belongs to another cluster. To change the secret, stop all processes first");
+                + " belongs to another cluster. To change the secret, stop all processes, and start"
+                + " one with --set elanus.cluster.replaceSecret=true");
     refusal.complete(reason);
     return CompletableFuture.failedFuture(reason);
   }

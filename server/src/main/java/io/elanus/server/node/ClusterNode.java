@@ -176,7 +176,8 @@ public final class ClusterNode extends ServerNode {
             storage.meta(),
             runtime.threads(),
             settings.cluster().sessionTtl(),
-            settings.internalAuth().secret());
+            settings.internalAuth().secret(),
+            settings.internalAuth().mayReplaceSecret());
     CompletableFuture<Throwable> refusal = secret.refusal();
     refusal.thenAccept(failure::complete);
     await(CompletableFuture.anyOf(process.start(internalAddress, secret), refusal), "the cluster");

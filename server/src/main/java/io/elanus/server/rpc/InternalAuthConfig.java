@@ -14,6 +14,15 @@ public record InternalAuthConfig(
                     + " mutual TLS is required unless `elanus.cluster.bind` is a loopback address.")
         String secret,
     @Key(
+            value = "elanus.cluster.replaceSecret",
+            empty = Key.Empty.REJECTED,
+            defaultValue = "false",
+            doc =
+                "Whether this process may make its `elanus.cluster.secret` that of a stopped cluster"
+                    + " that has another. Like `elanus.storage.forceStart`, it takes the current date"
+                    + " in a file or a variable.")
+        boolean mayReplaceSecret,
+    @Key(
             value = "common.security.internaltlsEnabled",
             empty = Key.Empty.REJECTED,
             defaultValue = "false",

@@ -29,6 +29,9 @@ final class SecretCheckTest {
   private final TestThreads threads = new TestThreads();
   private final MetaStore meta = new MemoryMetaStore(threads.clock(), threads.timers());
 
+  /// Applies to the processes that start next.
+  private boolean mayReplace = true;
+
   /// A process whose address is its secret.
   private final class Peer implements SessionKeeper.Listener {
     final SecretCheck check;
@@ -37,7 +40,7 @@ final class SecretCheckTest {
     int sessions;
 
     Peer(String secret, NodeId id) {
-      check = new SecretCheck(meta, threads, TTL, secret);
+      check = new SecretCheck(meta, threads, TTL, secret, mayReplace);
       keeper =
           new SessionKeeper(
               meta, threads, TTL, id, List.of(Role.COORDINATOR), ClusterVersion.LATEST, this);
@@ -151,6 +154,20 @@ final class SecretCheckTest {
 
     assertThat(secretsOfMembers()).containsExactly("own");
     assertThat(stranger.sessions).isZero();
+    stranger.assertRefused();
+  }
+
+  @Test
+  void strangerCannotTakeOverWhileTheMembersAreAway() {
+    mayReplace = false;
+    Peer member = start("own").getFirst();
+    member.loseSession();
+
+    Peer stranger = start("other").getFirst();
+    assertThat(secretsOfMembers()).isEmpty();
+    member.mayRejoin.complete(null);
+
+    assertThat(secretsOfMembers()).containsExactly("own");
     stranger.assertRefused();
   }
 

@@ -64,7 +64,8 @@ class InternalAuthTest {
 
   private static InternalAuth secret(String secret) throws IOException {
     return InternalAuth.load(
-        new InternalAuthConfig(secret, /* tlsEnabled= */ false, "", "", "", ""));
+        new InternalAuthConfig(
+            secret, /* mayReplaceSecret= */ false, /* tlsEnabled= */ false, "", "", "", ""));
   }
 
   /// Returns mutual TLS credentials. `name` is expected in the server's certificate; if empty, its
@@ -74,6 +75,7 @@ class InternalAuthTest {
     return InternalAuth.load(
         new InternalAuthConfig(
             /* secret= */ "",
+            /* mayReplaceSecret= */ false,
             /* tlsEnabled= */ true,
             own.certificate().toString(),
             own.key().toString(),
