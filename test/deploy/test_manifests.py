@@ -217,6 +217,10 @@ def test_pod_monitor_scrapes_every_role_with_a_login(chart):
         assert endpoint["port"] in [port["name"] for port in pod["spec"]["containers"][0]["ports"]]
 
 
+def test_values_without_a_pod_monitor_render():
+    assert "PodMonitor" not in render(STORES | SECRETS | KAFKA | {"podMonitor": "null"})
+
+
 def test_probes_and_grace_period_fit_the_settings(chart):
     for pod in pods(chart).values():
         container = pod["spec"]["containers"][0]
