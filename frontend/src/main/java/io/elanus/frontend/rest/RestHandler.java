@@ -37,6 +37,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -145,17 +146,34 @@ public final class RestHandler implements HttpHandler.Admitting {
 
   /// Admits the request of an authenticated user, unless no grant could permit its operation.
   private CompletableFuture<HttpAdmission> admit(HttpCall head, RouteHandler handler, String user) {
-    HttpAdmission admitted =
-        HttpAdmission.of(
-            user, call -> serve(call, (traced, entry) -> run(handler, traced, user, entry)));
     if (user.isEmpty()) {
-      return CompletableFuture.completedFuture(admitted);
+      return CompletableFuture.completedFuture(admission(handler, user, _ -> {}));
     }
     Operation operation = findOperation(head.method(), head.path());
     RestCall bodiless = toRestCall(head, NODES.objectNode(), user);
     RestCall identified = bodiless.withOperation(operation);
+    HttpAdmission admitted =
+        admission(handler, user, identified.context().caller().account()::failed);
     return countError(identified, () -> precheck(identified).thenApply(_ -> admitted))
         .handle((_, failure) -> failure == null ? admitted : denial(bodiless, failure));
+  }
+
+  /// Admits a request.
+  ///
+  /// @param onMalformed counts the error of a body that cannot be parsed, which reaches no handler
+  private HttpAdmission admission(
+      RouteHandler handler, String user, Consumer<Throwable> onMalformed) {
+    Function<HttpCall, RestCall> parser =
+        call -> {
+          try {
+            return parse(call, user);
+          } catch (DbException e) {
+            onMalformed.accept(e);
+            throw e;
+          }
+        };
+    return HttpAdmission.of(
+        user, call -> serve(call, (traced, entry) -> run(handler, traced, parser, entry)));
   }
 
   /// Rejects a request unread, and logs it with its user.
@@ -257,14 +275,17 @@ public final class RestHandler implements HttpHandler.Admitting {
   /// Reserves memory for the body, parses it and calls `handler`. A request that is large or had to
   /// wait for memory continues on its identity's executor.
   private CompletableFuture<ObjectNode> run(
-      RouteHandler handler, HttpCall call, String user, RestAccessLogEntry logEntry) {
+      RouteHandler handler,
+      HttpCall call,
+      Function<HttpCall, RestCall> parser,
+      RestAccessLogEntry logEntry) {
     Executor offloadExecutor = offloadExecutors.apply(call.context().memory().ownerKey());
     Executor executor = call.body().length <= INLINE_BYTES ? Runnable::run : offloadExecutor;
     return CompletableFuture.completedFuture(call.body())
         .thenApplyAsync(body -> call.context().reserve(parsedBytes(body)), executor)
         .thenCompose(granted ->
             granted.thenComposeAsync(
-                _ -> handler.handle(logEntry.captureFields(parse(call, user))),
+                _ -> handler.handle(logEntry.captureFields(parser.apply(call))),
                 granted.isDone() ? executor : offloadExecutor));
   }
 

@@ -306,7 +306,14 @@ final class ServerRuntime implements AutoCloseable {
             new FairPool(
                 threads(), "proxy/large", Math.max(2, threads().cores()), /* queueBound= */ 1024));
     Function<Object, Executor> largeRequestExecutors =
-        client -> task -> largeRequests.execute(FairKey.of(client), Cancellation.NONE, task);
+        client ->
+            task -> {
+              String user = client instanceof String name ? name : ""; // Otherwise an address.
+              largeRequests.execute(
+                  FairKey.of(client),
+                  Cancellation.NONE,
+                  () -> usage.runStep(user, threads(), task));
+            };
     grpcHealth = register(new GrpcHealth(status, threads()));
     ProxyInfo info =
         new ProxyInfo(

@@ -163,6 +163,17 @@ class UsageIT {
   }
 
   @Test
+  void parsingALargeBodyCountsForItsUserEvenIfItIsMalformed() throws Exception {
+    createUser("carl", "CollectionReadWrite", "default", "orders");
+
+    send("carl:secret", "entities/insert", "{'data': [" + "[0.5], ".repeat(100_000));
+
+    assertThat(awaitMetrics("elanus_user_cpu_seconds_total.*\"carl\"} .*[1-9].*"))
+        .containsPattern("elanus_user_errors_total.*\"carl\"} 1\n")
+        .containsPattern("user_rpc_count.*\"carl\"} 1\n");
+  }
+
+  @Test
   void renamedAndDroppedNamesLeave() throws Exception {
     createCollection("first_name");
     createCollection("doomed");

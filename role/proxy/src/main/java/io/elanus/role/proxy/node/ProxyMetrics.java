@@ -171,6 +171,7 @@ final class ProxyMetrics {
   /// Counts the error if the frontend ends the request with one.
   void watchForError(CallContext context) {
     Caller caller = context.caller();
+    UsageLedger.joinStep(caller);
     caller
         .account()
         .onFailure(failure -> {
@@ -250,10 +251,10 @@ final class ProxyMetrics {
     watchForError(context);
     long start = clock.nanoTime();
     // A small request is validated, converted and routed before `work` returns. The pools charge
-    // the steps that run on them.
+    // the steps that run on them, and so does a frontend's step that includes this call.
     long cpuStart = threads.cpuNanos();
     CompletableFuture<T> result = Futures.call(work);
-    long cpuNanos = threads.cpuNanos() - cpuStart;
+    long cpuNanos = UsageLedger.joinStep(context.caller()) ? 0 : threads.cpuNanos() - cpuStart;
     return result.handle((value, failure) -> {
       Duration elapsed = Duration.ofNanos(clock.nanoTime() - start);
       meters.latency().record(elapsed);

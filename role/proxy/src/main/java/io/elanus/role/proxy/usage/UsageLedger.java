@@ -1,6 +1,7 @@
 package io.elanus.role.proxy.usage;
 
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Clock;
 import io.elanus.base.work.FairKey;
 import io.elanus.role.proxy.usage.Tally.Measure;
@@ -13,6 +14,7 @@ import io.elanus.wire.service.NodeService.UserUsage;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.DoubleStream;
+import org.jspecify.annotations.Nullable;
 
 /// The usage of one process by collection and by user.
 ///
@@ -38,6 +40,13 @@ public final class UsageLedger {
   /// @param rows see [Measure#ROWS]
   public record Call(
       Operation operation, Measure outcome, long latencyNanos, long cpuNanos, long rows) {}
+
+  /// A task of [#runStep], and the request that it has passed to the proxy.
+  private static final class Step {
+    @Nullable Caller caller;
+  }
+
+  private static final ScopedValue<Step> STEP = ScopedValue.newInstance();
 
   private final UsageTable<CollectionId> collections;
   private final UsageTable<String> users;
@@ -114,6 +123,32 @@ public final class UsageLedger {
       chargeUser(user, usage);
     }
     collections.add(key.lane() instanceof CollectionId id ? id : null, usage);
+  }
+
+  /// Runs a step of a frontend, such as decoding a large request, and charges its CPU time to
+  /// `user` and to the collection of the request that it [passes to the proxy][#joinStep], if any.
+  ///
+  /// @param user empty without authorization
+  public void runStep(String user, Threads threads, Runnable task) {
+    Step step = new Step();
+    long startNanos = threads.cpuNanos();
+    try {
+      ScopedValue.where(STEP, step).run(task);
+    } finally {
+      Tally usage = new Tally().add(Total.CPU, threads.cpuNanos() - startNanos);
+      Caller caller = step.caller;
+      chargeUser(user, usage);
+      collections.add(caller == null ? null : caller.account().collection(), usage);
+    }
+  }
+
+  /// Returns whether the calling thread is in [#runStep], whose time then counts for `caller`.
+  public static boolean joinStep(Caller caller) {
+    boolean isInStep = STEP.isBound();
+    if (isInStep) {
+      STEP.get().caller = caller;
+    }
+    return isInStep;
   }
 
   private void chargeUser(String user, Tally usage) {
