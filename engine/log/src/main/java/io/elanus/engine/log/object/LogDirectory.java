@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -107,6 +108,23 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
       return objects.get(key);
     } catch (DbException e) {
       throw e.code() == ErrorCode.IO_KEY_NOT_FOUND ? damaged(key, "is missing").causedBy(e) : e;
+    }
+  }
+
+  /// Returns the first record that follows [lost][LogObject#isLost] ones from `position` on in the
+  /// same object, or nothing if there is none or the object is missing or corrupt.
+  Optional<MessageId> findAfterLost(MessageId position, long epoch) {
+    try {
+      return read(LogObject.sequenceOf(position), epoch).records().stream()
+          .dropWhile(record -> position.isAfter(record.id()) || !LogObject.isLost(record))
+          .dropWhile(LogObject::isLost)
+          .map(WalRecord::id)
+          .findFirst();
+    } catch (DbException e) {
+      if (e.code() != ErrorCode.DATA_INTEGRITY) {
+        throw e;
+      }
+      return Optional.empty();
     }
   }
 

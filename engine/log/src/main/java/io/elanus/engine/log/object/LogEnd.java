@@ -71,20 +71,42 @@ final class LogEnd {
     List<Shared> ofTail = current.stream().filter(it -> it.member().sequence() == next).toList();
     return deps.inParallel(ofTail, this::download)
         .thenApply(_ -> {
-          List<ByteBuffer> tail = assemble(ofTail);
+          List<ByteBuffer> tail = assemble(ofTail, /* acrossGaps= */ false);
           MessageId last = tail.isEmpty() ? complete : LogObject.idOf(next, tail.size() - 1);
-          boolean isReadable = ofTail.stream().allMatch(it -> parts.containsKey(it.object().key()));
-          if (isReadable && !highWater.isAfter(last)) {
+          if (ofTail.stream().allMatch(this::isReadable) && !highWater.isAfter(last)) {
             return former.continuedBy(writer, last, next, tail);
           }
           if (!options.isRepair()) {
-            throw WalErrors.endsBeforeHighWater(directory.pchannel(), last.value(), highWater);
+            throw ofTail.isEmpty()
+                ? WalErrors.endsBeforeHighWater(directory.pchannel(), last.value(), highWater)
+                : LogDirectory.damaged(
+                    "in %s with the records of %s from index %d on"
+                        .formatted(
+                            SharedObject.directoryOf(directory.pchannel()),
+                            directory.keyOf(next, former.epoch()),
+                            tail.size()),
+                    "is missing");
           }
-          // Only a missing object makes a reader notice the loss, so one follows a short tail.
-          MessageId gap = LogObject.idOf(tail.isEmpty() ? next : next + 1, 0);
-          return former.continuedBy(
-              writer, (isReadable && tail.isEmpty()) ? highWater : max(gap, highWater), next, tail);
+          return ofTail.isEmpty()
+              ? former.continuedBy(writer, highWater, next, List.of())
+              : continueAcrossGaps(writer, ofTail, next, highWater);
         });
+  }
+
+  /// Keeps all readable parts of the object `sequence`, and marks the other records as lost.
+  private Manifest continueAcrossGaps(
+      Fence writer, List<Shared> ofTail, long sequence, MessageId highWater) {
+    List<ByteBuffer> tail = assemble(ofTail, /* acrossGaps= */ true);
+    if (!isReadable(ofTail.getLast())
+        || highWater.isAfter(LogObject.idOf(sequence, tail.size() - 1))) {
+      tail.add(LogObject.lostRecord());
+    }
+    MessageId last = max(highWater, LogObject.idOf(sequence, tail.size() - 1));
+    return former.continuedBy(writer, last, sequence, tail);
+  }
+
+  private boolean isReadable(Shared it) {
+    return parts.containsKey(it.object().key());
   }
 
   private static MessageId max(MessageId a, MessageId b) {
@@ -98,6 +120,10 @@ final class LogEnd {
   }
 
   private MessageId acknowledgedBefore(Shared newest) {
+    String own = directory.keyOf(newest.member().sequence(), former.epoch());
+    if (directory.objects().exists(own)) {
+      return MessageId.NONE; // It knows as much, and the shared object is obsolete.
+    }
     download(newest);
     Part part = parts.get(newest.object().key());
     // An unreadable part may have been acknowledged, and all before it too.
@@ -107,7 +133,7 @@ final class LogEnd {
   }
 
   private void download(Shared it) {
-    if (parts.containsKey(it.object().key())) {
+    if (isReadable(it)) {
       return;
     }
     byte[] content = directory.get(it.object().key());
@@ -124,11 +150,12 @@ final class LogEnd {
     }
   }
 
-  private List<ByteBuffer> assemble(List<Shared> ofTail) {
+  private List<ByteBuffer> assemble(List<Shared> ofTail, boolean acrossGaps) {
     List<ByteBuffer> tail = new ArrayList<>();
     for (Shared it : ofTail) {
       Part part = parts.get(it.object().key());
-      if (part != null && part.firstIndex() == tail.size()) {
+      if (part != null && (acrossGaps || part.firstIndex() == tail.size())) {
+        tail.addAll(Collections.nCopies(part.firstIndex() - tail.size(), LogObject.lostRecord()));
         tail.addAll(part.records());
       }
     }

@@ -22,6 +22,18 @@ record LogObject(long acknowledged, List<WalRecord> records) {
 
   static final int MAX_RECORDS = 1 << INDEX_BITS;
 
+  /// Takes the place of a record that a repair has found missing, so that the later ones keep their
+  /// ids.
+  private static final byte[] LOST = "lost WAL record".getBytes(StandardCharsets.US_ASCII);
+
+  static ByteBuffer lostRecord() {
+    return ByteBuffer.wrap(LOST);
+  }
+
+  static boolean isLost(WalRecord record) {
+    return record.length() == LOST.length && record.view().equals(lostRecord());
+  }
+
   static MessageId idOf(long sequence, int index) {
     return new MessageId((sequence << INDEX_BITS) + index);
   }

@@ -27,6 +27,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -626,6 +627,14 @@ final class ObjectLog implements WalLog {
 
   @Override
   public MessageId positionAfterDamage(MessageId position) {
+    long own = LogObject.sequenceOf(position);
+    Optional<MessageId> inObject =
+        own < manifest.start()
+            ? Optional.empty()
+            : directory.findAfterLost(position, manifest.epochOf(own));
+    if (inObject.isPresent()) {
+      return inObject.get();
+    }
     long sequence = Math.max(manifest.start(), LogObject.sequenceOf(position) + 1);
     Set<String> page = null;
     for (; sequence <= lastComplete() && packs.covering(sequence) == null; sequence++) {

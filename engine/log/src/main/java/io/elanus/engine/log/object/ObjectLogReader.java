@@ -66,6 +66,13 @@ final class ObjectLogReader implements WalReader {
         break; // Also keeps a failure from discarding the batch.
       } else if (record == null) {
         takeNext();
+      } else if (LogObject.isLost(record)) {
+        if (batch.isEmpty()) {
+          long sequence = LogObject.sequenceOf(record.id());
+          String key = directory.keyOf(sequence, log.manifest().epochOf(sequence));
+          throw LogDirectory.damaged(key, "lacks the records of a lost shared object");
+        }
+        break;
       } else if (batch.isEmpty() || bytes + record.length() <= maxBytes) {
         bytes += record.length();
         batch.add(records.remove());

@@ -308,7 +308,7 @@ class SharedUploadsTest {
   }
 
   @Test
-  void lostOrCorruptPartIsReportedAndARepairKeepsThoseBeforeIt() {
+  void lostOrCorruptPartIsReportedAndARepairKeepsTheOthers() {
     Node old = new Node();
     write(old.openBusy(2, 1), "a", "b", "c");
     old.crash();
@@ -318,7 +318,8 @@ class SharedUploadsTest {
     assertFails(() -> new Node().open(0, 2), ErrorCode.DATA_INTEGRITY);
     WalLog afterCorruption = new Node().open(0, 3, REPAIR);
     objects.delete(key);
-    assertFails(() -> new Node().open(1, 2), ErrorCode.DATA_INTEGRITY);
+    assertThatThrownBy(() -> new Node().open(1, 2))
+        .hasMessageContainingAll("wal/dml.shared/", "wal/dml_1/records/", "is missing");
     WalLog afterLoss = new Node().open(1, 3, REPAIR);
 
     for (WalLog repaired : List.of(afterCorruption, afterLoss)) {
@@ -326,6 +327,28 @@ class SharedUploadsTest {
         assertThat(reader.readBatch(1).getFirst().payload()).asString(UTF_8).isEqualTo("a");
         assertFails(() -> reader.readBatch(1), ErrorCode.DATA_INTEGRITY);
       }
+      try (WalReader reader = repaired.read(repaired.positionAfterDamage(LogObject.idOf(0, 1)))) {
+        assertThat(drain(reader)).containsExactly("c");
+      }
+    }
+  }
+
+  @Test
+  void corruptLastPartMattersOnlyWithoutTheLogsOwnObject() {
+    Node old = new Node();
+    List<WalLog> logs = old.openBusy(2, 1);
+    write(logs, "a", "b");
+    write(logs.subList(0, 1), "c");
+    old.crash();
+    objects.put(sharedKeys().getLast(), new byte[100]);
+
+    assertThat(read(new Node().open(0, 2))).containsExactly("a", "b", "c");
+    assertFails(() -> new Node().open(1, 2), ErrorCode.DATA_INTEGRITY);
+    WalLog repaired = new Node().open(1, 3, REPAIR);
+    write(List.of(repaired), "d");
+    assertFails(() -> read(repaired), ErrorCode.DATA_INTEGRITY);
+    try (WalReader reader = repaired.read(repaired.positionAfterDamage(LogObject.idOf(0, 1)))) {
+      assertThat(drain(reader)).containsExactly("d");
     }
   }
 
