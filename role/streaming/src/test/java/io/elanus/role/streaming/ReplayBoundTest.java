@@ -182,6 +182,17 @@ final class ReplayBoundTest {
   }
 
   @Test
+  void quietPartitionDoesNotKeepTheLoadOfAnotherInTheReplay() {
+    harness.appendOne(insert(BULK, OTHER_PARTITION, /* version= */ 1, -SEGMENT_ROWS, BATCH_ROWS));
+
+    for (int i = 0; i < 4; i++) {
+      loadSegment();
+    }
+
+    assertThat(backlogBytes()).isLessThan(1.5 * SEGMENT_BYTES);
+  }
+
+  @Test
   void neighborIsNotFlushedWhileTheLoadIsUnflushed() {
     apply(Change.INSERT);
 

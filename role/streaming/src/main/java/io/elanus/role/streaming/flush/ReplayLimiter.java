@@ -22,8 +22,9 @@ final class ReplayLimiter {
   /// an index, and so no more costly to flush.
   private static final int ALLOWANCE_FACTOR = 4;
 
-  /// The same for a segment whose own shard has written most of what it retains. A small partition
-  /// of a bulk load can then reach that quarter within 2 GB of the log.
+  /// The same for a segment that still receives rows, and whose own shard has written most of what
+  /// it retains. A small partition of a bulk load can then reach that quarter within 2 GB of the
+  /// log.
   private static final int OWN_LOAD_ALLOWANCE_FACTOR = 128;
 
   /// Sets the least allowance, that of a flush point, so that a load saves no more of them than
@@ -102,7 +103,9 @@ final class ReplayLimiter {
       }
       for (SegmentBuffer buffer : shard.buffers()) {
         MessageId first = buffer.firstPosition();
-        boolean isOwnLoad = 2 * shard.bytesInsertedSince(buffer) > sizes.bytesBetween(first, to);
+        boolean isOwnLoad =
+            2 * shard.bytesInsertedSince(buffer) > sizes.bytesBetween(first, to)
+                && shard.bytesInsertedSinceLatest(buffer) < segmentBytes;
         holds.add(
             holdOf(
                 first, buffer.bytes(), isOwnLoad ? OWN_LOAD_ALLOWANCE_FACTOR : ALLOWANCE_FACTOR));

@@ -25,6 +25,7 @@ final class SegmentBuffer implements AutoCloseable {
   private MessageId firstPosition = MessageId.NONE;
   private HybridTs firstTick = HybridTs.ZERO;
   private long bytes;
+  private long latestShardOffset;
 
   SegmentBuffer(
       SegmentId id,
@@ -48,7 +49,8 @@ final class SegmentBuffer implements AutoCloseable {
   }
 
   /// Adds an insert of `unit`. Safe to retry if it throws.
-  void add(Message.Insert insert, HybridTs rowTs, WalUnit unit) {
+  void add(Message.Insert insert, HybridTs rowTs, WalUnit unit, long offset) {
+    latestShardOffset = offset;
     if (firstPosition.isNone()) {
       firstPosition = unit.first();
       firstTick = unit.tick();
@@ -70,6 +72,11 @@ final class SegmentBuffer implements AutoCloseable {
   /// Returns the bytes of the rows that the flusher had read for the shard before the first row.
   long shardOffset() {
     return shardOffset;
+  }
+
+  /// Like [#shardOffset], but before the latest insert.
+  long latestShardOffset() {
+    return latestShardOffset;
   }
 
   long bytes() {

@@ -125,7 +125,7 @@ final class ShardFlushState {
     if (!flushedSegments.containsKey(insert.segmentId())) {
       buffers
           .computeIfAbsent(insert.segmentId(), _ -> newBuffer(insert, rowTs))
-          .add(insert, rowTs, unit);
+          .add(insert, rowTs, unit, insertedBytes);
     }
     insertedBytes += insert.rows().sizeBytes();
   }
@@ -133,6 +133,11 @@ final class ShardFlushState {
   /// Returns the bytes of the shard's rows from the first one of `buffer` on.
   long bytesInsertedSince(SegmentBuffer buffer) {
     return insertedBytes - buffer.shardOffset();
+  }
+
+  /// Returns the bytes of the shard's rows from the latest insert into `buffer` on.
+  long bytesInsertedSinceLatest(SegmentBuffer buffer) {
+    return insertedBytes - buffer.latestShardOffset();
   }
 
   /// A schema change seals all segments, so the current fields are those of all the segment's rows.
