@@ -98,7 +98,7 @@ class RecallIT {
       JsonObject sample = sampled.get(0).getAsJsonObject();
       assertThat(sample.get("collection").getAsString()).isEqualTo("poor");
       assertThat(sample.get("recall").getAsDouble()).isCloseTo(mean, within(0.02));
-      assertThat(get(rest, node, "/metrics"))
+      assertThat(get(rest, node, "/metrics?names=false"))
           .contains("elanus_proxy_sampled_recall{collection_id=\"" + sample.get("collectionId"))
           .doesNotContain("poor");
 
