@@ -170,6 +170,8 @@ def main():
     parser.add_argument("--seed", type=int, default=1)
     options = parser.parse_args()
     os.environ.setdefault("ELANUS_MINIO", "minio")
+    # Without the optimizing compiler there are no SIMD kernels, and a large index takes many minutes to build.
+    os.environ.setdefault("JAVA_OPTS", "-XX:TieredStopAtLevel=4")
     defaults = {"elanus.cache.maxBytes": options.cache_mb << 20, "elanus.recall.timeShare": 0}
     settings = [f"{key}={value}" for key, value in (defaults | dict(each.split("=", 1) for each in options.set)).items()]
     with Cluster(Loopback(), {"node": 3}, store_replicas=1, settings=settings, keep=options.keep) as cluster:
