@@ -58,8 +58,8 @@ class TracingIT {
             "Proxy-Search/Delegator-Search");
     assertThat(traces.named("Proxy-Search")).allMatch(RecordedTraces.RecordedSpan::isEnded);
     assertThat(slowLog.list)
-        .filteredOn(line ->
-            line.getKeyValuePairs().stream().anyMatch(pair -> "Search".equals(pair.value)))
+        .filteredOn(
+            line -> line.getKeyValuePairs().stream().anyMatch(pair -> "Search".equals(pair.value)))
         .isNotEmpty()
         .allSatisfy(line ->
             assertThat(line.getKeyValuePairs())
