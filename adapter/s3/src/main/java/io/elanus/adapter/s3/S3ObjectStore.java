@@ -513,19 +513,23 @@ public final class S3ObjectStore implements ObjectStore {
 
   @Override
   public boolean delete(String key) {
-    String s3Key = keyOf(key);
     // DeleteObject does not report whether the object existed.
-    if (size(key).isEmpty()) {
-      return false;
+    boolean exists = exists(key);
+    if (exists) {
+      deleteListed(key);
     }
+    return exists;
+  }
+
+  @Override
+  public void deleteListed(String key) {
+    String s3Key = keyOf(key);
     try {
       client.deleteObject(request -> request.bucket(config.bucket()).key(s3Key));
-      return true;
     } catch (SdkException e) {
-      if (statusOf(e) == NOT_FOUND) {
-        return false;
+      if (statusOf(e) != NOT_FOUND) {
+        throw ioFailed("deleting object " + key, e);
       }
-      throw ioFailed("deleting object " + key, e);
     }
   }
 

@@ -2,10 +2,13 @@ package io.elanus.engine.log.object;
 
 import io.elanus.base.id.PChannel;
 import io.elanus.engine.log.WalErrors;
+import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
+import io.elanus.engine.storage.meta.RangeResult;
 import io.elanus.engine.storage.meta.Txn;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -49,12 +52,24 @@ record Fence(MetaStore meta, PChannel pchannel, long term, long epoch) {
   /// Succeeds if the claim still holds, so that every later writer finds the objects that were
   /// stored before this call. Fails with CHANNEL_NOT_AVAILABLE if it does not.
   CompletableFuture<Void> check() {
-    return meta.get(PREFIX + pchannel.name())
-        .thenAccept(entry -> {
-          Fence stored = parse(meta, pchannel, entry);
-          if (stored.term != term || stored.epoch != epoch) {
-            throw WalErrors.fenced(pchannel, term);
-          }
-        });
+    return meta.get(PREFIX + pchannel.name()).thenAccept(this::require);
+  }
+
+  /// Reads the claims to all logs, for [#checkAmong].
+  static CompletableFuture<List<KeyValue>> readAll(MetaStore meta) {
+    return meta.range(KeyRange.prefix(PREFIX)).thenApply(RangeResult::entries);
+  }
+
+  /// Like [#check], for the objects that were stored before the read of `claims` began.
+  void checkAmong(List<KeyValue> claims) {
+    String key = PREFIX + pchannel.name();
+    require(claims.stream().filter(claim -> claim.key().equals(key)).findFirst());
+  }
+
+  private void require(Optional<KeyValue> entry) {
+    Fence stored = parse(meta, pchannel, entry);
+    if (stored.term != term || stored.epoch != epoch) {
+      throw WalErrors.fenced(pchannel, term);
+    }
   }
 }

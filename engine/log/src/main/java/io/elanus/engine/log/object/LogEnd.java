@@ -122,7 +122,7 @@ final class LogEnd {
   private MessageId acknowledgedBefore(Shared newest) {
     String own = directory.keyOf(newest.member().sequence(), former.epoch());
     if (directory.objects().exists(own)) {
-      return MessageId.NONE; // It knows as much, and the shared object is obsolete.
+      return acknowledgedBeforeObsolete(newest);
     }
     download(newest);
     Part part = parts.get(newest.object().key());
@@ -130,6 +130,19 @@ final class LogEnd {
     return part == null
         ? LogObject.idOf(newest.member().sequence(), LogObject.MAX_RECORDS - 1)
         : part.acknowledged();
+  }
+
+  /// The log's own object has the records of this part, so its loss is harmless. But only the part
+  /// knows how much of an earlier object, whose upload was slower, had been acknowledged.
+  private MessageId acknowledgedBeforeObsolete(Shared it) {
+    try {
+      return it.object().decode(it.member(), directory.get(it.object().key())).acknowledged();
+    } catch (DbException e) {
+      if (e.code() != ErrorCode.DATA_INTEGRITY) {
+        throw e;
+      }
+      return MessageId.NONE;
+    }
   }
 
   private void download(Shared it) {

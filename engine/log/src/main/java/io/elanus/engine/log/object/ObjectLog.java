@@ -526,8 +526,8 @@ final class ObjectLog implements WalLog {
     int inParts = uploads.stream().skip(stored).findFirst().map(Upload::storedRecords).orElse(0);
     CompletableFuture<?> leased =
         stored == 0 && inParts == openRecords.size() ? Futures.done() : lease.check();
-    fence
-        .check()
+    shared
+        .check(fence)
         .thenCompose(_ -> leased)
         .whenCompleteAsync(
             (_, failure) -> onChecked(stored, inParts, failure), deps.loop.unlessClosed());
@@ -705,7 +705,7 @@ final class ObjectLog implements WalLog {
 
   private void deleteUnlessClosed(String key) {
     if (!isClosed()) {
-      directory.objects().delete(key);
+      directory.objects().deleteListed(key);
     }
   }
 

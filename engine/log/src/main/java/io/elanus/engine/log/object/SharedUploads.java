@@ -7,6 +7,7 @@ import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.log.object.SharedObject.Member;
 import io.elanus.engine.log.object.SharedObject.Part;
+import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,6 +59,12 @@ final class SharedUploads {
   private boolean isSweepPending;
   private boolean isSweeping;
   private int failedSweeps;
+
+  /// Whether the logs are being told that a shared object is stored.
+  private boolean isConfirming;
+
+  /// The read that confirms that object, once the first log has asked for it.
+  private @Nullable CompletableFuture<List<KeyValue>> fences;
 
   /// Creates the uploads of a live view of the latest handle of each log.
   SharedUploads(ObjectStore objects, ObjectLog.Deps deps, Map<PChannel, ObjectLog> logs) {
@@ -118,10 +126,29 @@ final class SharedUploads {
               if (failure == null) {
                 deps.budget().recordUpload(startNanos);
               }
-              report.accept(failure == null);
+              isConfirming = true;
+              try {
+                report.accept(failure == null);
+              } finally {
+                isConfirming = false;
+                fences = null;
+              }
               sweepLater(pchannel);
             },
             deps.loop().unlessClosed());
+  }
+
+  /// Like [Fence#check], but the members of a shared object share one read of the metadata store.
+  /// That read begins after everything that they know to be stored, because they all learn of the
+  /// object within one task of the event loop.
+  CompletableFuture<Void> check(Fence fence) {
+    if (!isConfirming) {
+      return fence.check();
+    }
+    if (fences == null) {
+      fences = Fence.readAll(fence.meta());
+    }
+    return fences.thenAccept(fence::checkAmong);
   }
 
   /// Deletes the obsolete objects in the directory of `pchannel` soon, and then repeatedly until
@@ -148,7 +175,7 @@ final class SharedUploads {
     Sweep sweep = new Sweep(Map.copyOf(logs));
     deletions.begin(this);
     Futures.submit(deps.blocking(), () -> sweep.findObsolete(pchannel))
-        .thenCompose(keys -> deps.deleteAll(keys, objects::delete))
+        .thenCompose(keys -> deps.deleteAll(keys, objects::deleteListed))
         .whenCompleteAsync(
             (_, failure) -> {
               isSweeping = false;

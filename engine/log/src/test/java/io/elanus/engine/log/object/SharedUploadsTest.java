@@ -334,6 +334,31 @@ class SharedUploadsTest {
   }
 
   @Test
+  void lostPartIsReportedAlthoughALaterObjectOfTheLogIsStored() {
+    Node old = new Node();
+    List<WalLog> logs = old.openBusy(2, 1);
+    write(logs, "a", "b");
+    String lost = sharedKeys().getLast();
+    String slow = new LogDirectory(objects, PChannel.of("dml", 0)).keyOf(0, 1);
+    old.onPut =
+        (key, put) -> {
+          if (key.equals(slow)) {
+            throw InterceptedStore.timeout();
+          }
+          put.run();
+        };
+    for (List<WalLog> writers : List.of(logs.subList(0, 1), logs, logs.subList(0, 1))) {
+      writers.forEach(log -> append(log, "unacknowledged").isDone());
+      threads.advance(TURN);
+    }
+    old.crash();
+    assertThat(objects.list("wal/dml_0/records/")).hasSize(1);
+    objects.delete(lost);
+
+    assertFails(() -> new Node().open(0, 2), ErrorCode.DATA_INTEGRITY);
+  }
+
+  @Test
   void corruptLastPartMattersOnlyWithoutTheLogsOwnObject() {
     Node old = new Node();
     List<WalLog> logs = old.openBusy(2, 1);

@@ -151,6 +151,12 @@ public interface ObjectStore extends ObjectReader, AutoCloseable {
   /// @return whether the object existed
   boolean delete(String key);
 
+  /// Like [#delete], for a key that a listing has just returned. It saves the request that a remote
+  /// service may need to tell whether the object exists.
+  default void deleteListed(String key) {
+    delete(key);
+  }
+
   /// Deletes all objects whose keys start with `prefix`. Not atomic, but safe to retry.
   ///
   /// @return the number of objects deleted
