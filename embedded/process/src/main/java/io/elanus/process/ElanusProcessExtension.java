@@ -3,27 +3,38 @@ package io.elanus.process;
 import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
+import org.junit.jupiter.api.extension.ExtensionContext.Store;
 import org.junit.jupiter.api.extension.ParameterContext;
+import org.junit.jupiter.api.extension.ParameterResolutionException;
 import org.junit.jupiter.api.extension.ParameterResolver;
+import org.junit.jupiter.api.extension.TestInstanceFactoryContext;
+import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
 
-/// A JUnit 5 or 6 extension that runs an empty server for the tests of a class and its nested
-/// classes.
+/// An extension for JUnit 5.9 or later that runs an empty server for the tests of a class and its
+/// nested classes.
 ///
 /// ```java
 /// @RegisterExtension static final ElanusProcessExtension db = new ElanusProcessExtension();
 /// ```
 ///
-/// Alternatively, use `@ExtendWith` and declare a parameter of type [ElanusProcess].
+/// Alternatively, use `@ExtendWith` and declare a parameter of type [ElanusProcess]. In an instance
+/// field, the extension runs one server per test instance, which by default means one per test.
 ///
 /// Thread-safe. Classes that run concurrently with one instance share its server.
 public final class ElanusProcessExtension
-    implements BeforeAllCallback, AfterAllCallback, ParameterResolver {
+    implements TestInstancePreConstructCallback,
+        BeforeAllCallback,
+        BeforeEachCallback,
+        ParameterResolver {
+  // Keep in step with ElanusExtension. The two artifacts have no module in common.
   private final Map<String, String> settings;
   private @Nullable ElanusProcess server;
-  private int runningClasses;
+  private int leases;
 
   public ElanusProcessExtension() {
     this(Map.of());
@@ -35,33 +46,65 @@ public final class ElanusProcessExtension
   }
 
   @Override
-  public synchronized void beforeAll(ExtensionContext context) throws IOException {
-    runningClasses++;
-    if (server == null) {
-      server = ElanusProcess.temporary(settings);
+  public void preConstructTestInstance(TestInstanceFactoryContext factory, ExtensionContext context)
+      throws IOException {
+    // Such an instance initializes its fields before beforeAll is called.
+    if (context.getTestInstanceLifecycle().orElse(null) == Lifecycle.PER_CLASS) {
+      lease(context);
     }
   }
 
   @Override
-  public synchronized void afterAll(ExtensionContext context) {
-    // JUnit calls this without beforeAll if an earlier extension has failed.
-    runningClasses = Math.max(0, runningClasses - 1);
-    if (runningClasses == 0 && server != null) {
-      server.close();
+  public void beforeAll(ExtensionContext context) throws IOException {
+    lease(context);
+  }
+
+  @Override
+  public void beforeEach(ExtensionContext context) throws IOException {
+    lease(context);
+  }
+
+  /// Keeps the server running until `context` ends. JUnit closes the store of a context whatever
+  /// has failed, whereas it does not always pair its before and after callbacks.
+  private synchronized ElanusProcess lease(ExtensionContext context) throws IOException {
+    if (server == null) {
+      server = ElanusProcess.temporary(settings);
+    }
+    Store store = context.getStore(Namespace.create(this));
+    if (store.get(Lease.class) == null) { // This also searches the enclosing contexts.
+      store.put(Lease.class, new Lease());
+      leases++;
+    }
+    return server;
+  }
+
+  private synchronized void release() {
+    leases--;
+    if (leases == 0) {
+      ElanusProcess idle = server();
       server = null;
+      idle.close();
+    }
+  }
+
+  @SuppressWarnings("deprecation") // Before 5.13, JUnit closes only a CloseableResource.
+  private final class Lease implements AutoCloseable, Store.CloseableResource {
+    @Override
+    public void close() {
+      release();
     }
   }
 
   /// Returns the URI for gRPC and REST clients.
   ///
-  /// @throws IllegalStateException if no test class is running
+  /// @throws IllegalStateException if none of the extension's tests or classes is running
   public String uri() {
     return server().uri();
   }
 
   /// Returns the credentials for clients, as `root:PASSWORD`.
   ///
-  /// @throws IllegalStateException if no test class is running
+  /// @throws IllegalStateException if none of the extension's tests or classes is running
   public String token() {
     return server().token();
   }
@@ -69,7 +112,7 @@ public final class ElanusProcessExtension
   private synchronized ElanusProcess server() {
     if (server == null) {
       throw new IllegalStateException(
-          "the server runs only during the tests of a class; register the extension in a static field");
+          "the server runs only during tests; register the extension with @RegisterExtension, and use it in a test, @BeforeEach or, if its field is static, @BeforeAll");
     }
     return server;
   }
@@ -81,6 +124,10 @@ public final class ElanusProcessExtension
 
   @Override
   public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
-    return server();
+    try {
+      return lease(context);
+    } catch (IOException e) {
+      throw new ParameterResolutionException(e.toString(), e);
+    }
   }
 }
