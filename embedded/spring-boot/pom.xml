@@ -12,11 +12,31 @@
   <artifactId>elanus-spring-boot-starter</artifactId>
   <name>Elanus Spring Boot starter</name>
   <description>Starts an embedded Elanus server with a Spring Boot application.</description>
+  <properties>
+    <spring-ai.version>1.1.2</spring-ai.version>
+  </properties>
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-embedded</artifactId></dependency>
     <!-- For builds that stop before the package phase, in which elanus-embedded has no classes yet. -->
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-server</artifactId><scope>provided</scope></dependency>
     <!-- The oldest supported version. -->
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-autoconfigure</artifactId><version>3.5.16</version><scope>provided</scope></dependency>
+    <!-- Used only if the application has Spring AI's Milvus starter. Their own dependencies are not needed to compile. -->
+    <dependency>
+      <groupId>io.milvus</groupId><artifactId>milvus-sdk-java</artifactId><scope>provided</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.ai</groupId><artifactId>spring-ai-autoconfigure-vector-store-milvus</artifactId><version>${spring-ai.version}</version><scope>provided</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.ai</groupId><artifactId>spring-ai-model</artifactId><version>${spring-ai.version}</version><scope>provided</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.ai</groupId><artifactId>spring-ai-vector-store</artifactId><version>${spring-ai.version}</version><scope>provided</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
   </dependencies>
 </project>

@@ -20,17 +20,13 @@
 
   <dependencies>
     <dependency>
-      <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.elanus</groupId>
       <artifactId>elanus-spring-boot-starter</artifactId>
       <version>0.1.0-SNAPSHOT</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.ai</groupId>
-      <artifactId>spring-ai-milvus-store</artifactId>
+      <artifactId>spring-ai-starter-vector-store-milvus</artifactId>
       <version>1.1.2</version>
     </dependency>
   </dependencies>

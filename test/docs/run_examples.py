@@ -11,7 +11,7 @@ Each page runs from top to bottom in an empty directory, against a new server wi
 - A shell block that starts with `bin/elanus standalone` or `bin/elanus cluster` restarts the server with that command.
 - A comment `<!-- example: DIRECTIVE -->` before a block can say `stop the server`, `kill the server`,
   `second server`, `exits with 1`, `save as FILE` or `skip, REASON`. Python and curl examples cannot be skipped.
-- A block marked `integration NAME` belongs to the tests in test/connectors and test/scripts, which have the packages that it needs.
+- A block marked `integration NAME` belongs to the tests in test/connectors, test/outside and test/scripts, which have its packages.
 """
 import contextlib
 import io

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Builds and runs external projects that embed Elanus, with an empty local Maven repository: the Java example, the tests
-# in application/, and the Spring AI example on Spring Boot 3.5 and 4.
+# in application/, the projects of the Java guide with Maven 3.8.7 and 3.9, and the Spring AI example and the tests in
+# spring/ on Spring Boot 3.5 and 4.
 # Arguments are passed to the Elanus build: -Dmaven.main.skip -Dprotoc.skip reuses what is already packaged.
 # OUTSIDE_REPOSITORY names a Maven repository to use instead, which saves the downloads of repeated runs.
 set -euo pipefail
@@ -12,15 +13,37 @@ JAVA_HOME=$("$home/bin/elanus" java-home)
 export JAVA_HOME
 
 fail() { echo "outside: $1" >&2; cat "$work/out.txt" >&2; exit 1; }
-outside() { "$home/mvnw" -B -q -Dmaven.repo.local="${OUTSIDE_REPOSITORY:-$work/m2}" "$@" >"$work/out.txt" 2>&1; }
+build() { "$1" -B -ntp -Dmaven.repo.local="${OUTSIDE_REPOSITORY:-$work/m2}" "${@:2}" >"$work/out.txt" 2>&1; }
+outside() { build "$home/mvnw" -q "$@"; }
 printed() { grep -q "$1" "$work/out.txt"; }
 notes() { (cd "$app" && "$JAVA_HOME/bin/java" -XX:TieredStopAtLevel=1 -jar target/notes-1.jar "$@") >"$work/out.txt" 2>&1; }
+passed() { printed "Tests run: $1, Failures: 0, Errors: 0, Skipped: 0$"; }
 export MAVEN_OPTS="${MAVEN_OPTS:--XX:+UseSerialGC} -XX:TieredStopAtLevel=1"
+
+# Writes the first block in the language $2 of the Java guide's section $1 to the file $3.
+save_block() {
+  mkdir -p "$(dirname "$3")"
+  awk -v heading="## $1" -v fence='```'"$2" '
+    isInBlock && $0 == "```" { exit }
+    isInBlock { print }
+    /^## / { isInSection = $0 == heading }
+    isInSection && $0 == fence { isInBlock = 1 }' "$home"/docs/guides/embedding-in-java.md >"$3"
+}
+
+# Sets `maven` to the program of version $1: the installed one, or else a download.
+provide_maven() {
+  maven=mvn
+  if [[ $(mvn -B --version 2>/dev/null) == *"Apache Maven $1"[!0-9]* ]]; then return; fi
+  (cd "$work" && outside org.apache.maven.plugins:maven-dependency-plugin:3.9.0:copy \
+    -Dartifact="org.apache.maven:apache-maven:$1:tar.gz:bin" -DoutputDirectory="$work") || fail "cannot download Maven $1"
+  tar -xzf "$work/apache-maven-$1-bin.tar.gz" -C "$work"
+  maven=$work/apache-maven-$1/bin/mvn
+}
 
 if [[ $* == *-Dmaven.main.skip* ]]; then set -- "$@" -Dshade.skip -Dmaven.jar.forceCreation=false; fi
 (cd "$home" && outside -T1 -Dmaven.test.skip "$@" -pl embedded/languages,embedded/spring-boot -am install) ||
   fail "the build failed"
-cp -r "$home/examples" "$home/test/outside/application" "$work"
+cp -r "$home/examples" "$home/test/outside/application" "$home/test/outside/spring" "$work"
 
 outside -f "$work/examples/java" compile exec:exec && printed helicopter && printed claustrophobia ||
   fail "the Java example failed"
@@ -29,7 +52,28 @@ MODELS=$home/test/testkit/src/main/resources/io/elanus/testkit/models PARQUET=$h
   outside -f "$work/application" test ||
   fail "the tests of the shaded artifacts failed"
 
+sources=src/main/java/io/elanus/examples/spring
+for version in 3.8.7 3.9.16; do
+  provide_maven "$version"
+  app=$work/guide-junit-$version
+  save_block "Use it in JUnit tests" xml "$app/pom.xml"
+  save_block "Use it in JUnit tests" java "$app/src/test/java/NotesTest.java"
+  (cd "$app" && build "$maven" test) && passed 1 || fail "the guide's test did not pass with Maven $version"
+
+  app=$work/guide-spring-$version
+  save_block "Use it with Spring AI" xml "$app/pom.xml"
+  save_block "Use it with Spring AI" java "$app/$sources/NotesApplication.java"
+  cp "$work/examples/spring-ai/$sources/WordCountModel.java" "$app/$sources"
+  (cd "$app" && build "$maven" spring-boot:run) && printed "Best match: the sea is deep" ||
+    fail "the guide's Spring AI application failed with Maven $version"
+done
+
+mkdir -p "$work/spring/$sources"
+cp "$work/examples/spring-ai/$sources/WordCountModel.java" "$work/spring/$sources"
 for boot in 3.5.16 4.2.0; do
+  build "$home/mvnw" -f "$work/spring" -Dboot.version="$boot" test && passed '[1-9][0-9]' && passed 1 ||
+    fail "the tests of the starter failed on Spring Boot $boot"
+
   app=$work/spring-$boot
   cp -r "$work/examples/spring-ai" "$app"
   sed -i "/<parent>/,/<\/parent>/s|<version>.*</version>|<version>$boot</version>|" "$app/pom.xml"
@@ -42,6 +86,4 @@ notes --elanus.directory= && printed "Best match: the sea is deep" && [ ! -e "$a
   fail "the starter does not keep the data in memory by default"
 ! notes --elanus.settings.elanus.memory.budgetMb=much && printed "elanus.memory.budgetMb" ||
   fail "the starter did not pass a setting to the server"
-! notes --elanus.enabled=false && printed "required a bean of type 'io.elanus.server.embedded.Elanus'" ||
-  fail "the starter could not be disabled"
 echo "outside: Elanus works with the Java SDK, LangChain4j, and Spring AI on Spring Boot 3.5 and 4 (${SECONDS} s)"
