@@ -15,6 +15,7 @@ import io.elanus.role.coord.catalog.ReplicaProperties;
 import io.elanus.role.coord.imports.ImportAdmission;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.meta.TtlValidator;
 import io.elanus.wire.meta.WarmupPolicy;
 import io.elanus.wire.meta.WritePolicy;
@@ -70,10 +71,11 @@ final class AlterCollectionDdl {
     }
   }
 
-  DdlPlan alterProperties(AlterCollection request) {
+  DdlPlan alterProperties(AlterCollection request, String requestId) {
     checkEitherSetOrDelete(request.set(), request.deleteKeys());
     PropertyKeys.checkTimezone(request.set());
     CollectionMeta meta = catalog.requireCollection(request.database(), request.name());
+    MigrationLock.checkNotOvertaken(meta, requestId);
     checkMaxFieldId(meta, request);
     TtlValidator.check(meta.schema(), meta.options().properties(), request.set());
     if (request.deleteKeys().contains(DdlPropertyRules.DYNAMIC_FIELD)) {

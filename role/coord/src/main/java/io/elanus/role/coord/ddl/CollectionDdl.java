@@ -24,6 +24,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.meta.WritePolicy;
@@ -432,8 +433,9 @@ final class CollectionDdl {
     return DdlPlan.change(new Message.UndropCollection(owner, name));
   }
 
-  DdlPlan truncate(TruncateCollection request) {
+  DdlPlan truncate(TruncateCollection request, String requestId) {
     CollectionMeta meta = catalog.requireCollection(request.database(), request.name());
+    MigrationLock.checkWrite(meta, requestId);
     return DdlPlan.change(new Message.TruncateCollection(meta.id()));
   }
 

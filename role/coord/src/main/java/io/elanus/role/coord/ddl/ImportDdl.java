@@ -12,6 +12,7 @@ import io.elanus.role.coord.imports.ImportRequestValidator;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CallContext;
@@ -50,7 +51,7 @@ final class ImportDdl {
     // Stays 0 if the request is a retry, which receives the original job's id.
     AtomicLong createdJobId = new AtomicLong();
     return runner
-        .run(context, request, _ -> check(request, createdJobId))
+        .run(context, request, _ -> check(request, context.requestId(), createdJobId))
         .whenComplete((response, failure) -> {
           imports.admission().release(collection.id());
           if (failure == null && response.jobId() != createdJobId.get()) {
@@ -100,8 +101,9 @@ final class ImportDdl {
     return meta;
   }
 
-  private DdlPlan check(Import request, AtomicLong createdJobId) {
+  private DdlPlan check(Import request, String requestId, AtomicLong createdJobId) {
     CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
+    MigrationLock.checkWrite(meta, requestId);
     if (WritePolicy.checksKeys(meta)) {
       throw DbException.invalid(
           "an import job cannot enforce "

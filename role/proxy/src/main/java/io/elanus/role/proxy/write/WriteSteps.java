@@ -16,6 +16,7 @@ import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.validation.NameValidator;
+import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
@@ -110,6 +111,7 @@ public final class WriteSteps {
       CachedCollection collection,
       Function<CachedCollection, CompletableFuture<WriteResponse>> work) {
     collection.view().requireRestored(); // The name may have been reused since the admission.
+    MigrationLock.checkWrite(collection.meta(), write.context().requestId());
     if (!write.isPartlyApplied()) {
       checkSchemaTimestamp(collection, schemaTimestamp);
     }
