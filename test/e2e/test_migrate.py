@@ -1,12 +1,14 @@
 """Migrates from a real Milvus. Requires pymilvus, numpy, and $MILVUS_SERVER: `milvus-server` of the PyPI package milvus."""
 import json
 import os
+import subprocess
+import sys
 
 import numpy
 import pytest
 from pymilvus import Collection, CollectionSchema, DataType, FieldSchema, MilvusClient, connections, db, utility
 
-from harness import LONG
+from harness import LONG, ROOT, SEED, CallFailed
 from harness.process import Process, free_port, wait_for
 
 # Milvus 2.3 predates most of MilvusClient.
@@ -64,20 +66,19 @@ def test_migration_resumes_after_a_kill_and_every_row_is_equal(milvus, server, t
     keyed.insert([{"id": key, "vector": bytes([i]), "tenant": i} for i, key in enumerate(ODD_KEYS)])
     keyed.load()
 
-    def checkpoint():
-        if "docs" not in server.rest("collections/list"):
-            return 0
-        properties = server.rest("collections/describe", collectionName="docs")["properties"]
-        return next(json.loads(each["value"])["rows"] for each in properties if each["key"] == "elanus.migration")
+    def copied():
+        return int(server.rows("docs", ["count(*)"])[0]["count(*)"])
 
     with Process(server.client_command("migrate", "--from", milvus), tmp_path / "log") as process:
-        # Checkpoints are a second apart, so the small size may have only one.
-        wait_for("a checkpoint", lambda: checkpoint() >= (0.4 * ROWS if LONG else 1) or not process.is_alive())
-    assert 0 < checkpoint() < ROWS, process.output()
+        wait_for("a part of the rows", lambda: copied() >= 0.2 * ROWS or not process.is_alive(), tolerate=CallFailed)
+    assert 0 < copied() < ROWS, process.output()
+    keyed.delete('id in ["a"]')
+    server.run("migrate", "--from", milvus)
+    keyed.insert([{"id": "a", "vector": bytes([1]), "tenant": 1}])
 
-    resumed = server.run("migrate", "--from", milvus, "--json")
+    resumed = server.run("migrate", "--from", milvus, "--final", "--json")
 
-    assert "resuming docs" in resumed.stderr
+    assert [result["written"] for result in json.loads(resumed.stdout)] == [0, 1]
     assert [(result["collection"], result["rows"], result["verified"]) for result in json.loads(resumed.stdout)] == [
         ("docs", ROWS, True), ("keyed", len(ODD_KEYS), True)]
     assert server.rows("current", ["count(*)"]) == [{"count(*)": ROWS}]
@@ -93,3 +94,9 @@ def test_migration_resumes_after_a_kill_and_every_row_is_equal(milvus, server, t
     assert {row["id"]: row["tenant"] for row in server.rest("entities/query", dbName="tenants", collectionName="keyed")} == {
         key: i for i, key in enumerate(ODD_KEYS)}
     assert "verified earlier" in server.run("migrate", "--from", milvus).stdout
+
+
+@pytest.mark.long
+@pytest.mark.deadline
+def test_migration_follows_a_source_that_is_in_use(milvus):
+    subprocess.run([sys.executable, ROOT / "test/scripts/live_migration.py", "--source", milvus, "--seed", str(SEED)], check=True)

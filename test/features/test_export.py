@@ -151,6 +151,8 @@ def test_export_and_import_keep_texts_that_exceed_the_output_limit_together(tmp_
 def test_migration_preserves_everything(source, tmp_path):
     with standalone(tmp_path, "proxy.maxVectorFieldNum=10") as target:
         target.run("migrate", "--from", source.uri, "--collection", "everything")
+        [last] = target.json("migrate", "--from", source.uri, "--collection", "everything", "--final")
+        assert last["verified"] and last["written"] == 0
         assert contents(target, "everything") == contents(source, "everything")
 
         target.run("export", "everything", "--output", tmp_path / "migrated.parquet")
@@ -175,7 +177,7 @@ def test_copies_keep_the_order_of_a_keys_rows_in_all_partitions(source, server, 
     source.run("export", "ordered", "--output", tmp_path / "filtered.parquet", "--filter", "value == 0 or value == 1")
     for name in "whole", "filtered":
         server.run("import", tmp_path / f"{name}.parquet", "--collection", name)
-    server.run("migrate", "--from", source.uri, "--collection", "ordered")
+    server.run("migrate", "--from", source.uri, "--collection", "ordered", "--final")
 
     for name, limit in ("whole", 4), ("filtered", 2), ("ordered", 4):
         rows = [(key, partition, value) for key, history in enumerate(histories) for partition, value in history if value < limit]
@@ -194,14 +196,11 @@ def test_migration_reports_what_it_cannot_copy(source, server):
     source.rest("collections/release", dbName="odd", collectionName="released")
     server.rest("databases/create", dbName="odd")
     server.rest("collections/create", dbName="odd", collectionName="taken", dimension=2)
-    command = ["migrate", "--from", source.uri, "--db", "odd"]
+    command = ["migrate", "--from", source.uri, "--db", "odd", "--final"]
 
     errors = {result["collection"]: result["error"] for result in server.json(*command, status=1)}
     assert "another collection" in errors["taken"] and "not loaded" in errors["released"] and "--merge-duplicates" in errors["duplicates"]
 
-    server.rest("entities/upsert", dbName="odd", collectionName="duplicates", data=[{"id": 1, "vector": [2, 0]}])
-    assert "differs in the field vector" in server.run(*command, "--collection", "duplicates", "--merge-duplicates", status=1).stderr
-    server.rest("collections/drop", dbName="odd", collectionName="duplicates")
     assert server.json(*command, "--collection", "duplicates", "--merge-duplicates")[0]["rows"] == 1
     assert server.json(*command, "--collection", "duplicates")[0]["skipped"]
 
@@ -223,6 +222,6 @@ def test_migration_drops_the_rows_that_expire_meanwhile(source, server):
         time.sleep(0.04)
     client.alter_collection_properties("cache", {"collection.ttl.seconds": int(time.monotonic() - start)})
 
-    [result] = server.json("migrate", "--from", source.uri, "--collection", "cache")
+    [result] = server.json("migrate", "--from", source.uri, "--collection", "cache", "--final")
 
     assert result["verified"] and server.rows("cache", ["count(*)"])[0]["count(*)"] <= result["rows"] < 400

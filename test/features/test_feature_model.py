@@ -114,7 +114,8 @@ class Group:
 
     def migration(self):
         target = self.start("migrated")
-        target.run("migrate", "--from", self.server.uri, "--merge-duplicates", *(f"--collection={each.name}" for each in self.collections))
+        target.run("migrate", "--from", self.server.uri, "--final", "--merge-duplicates",
+                   *(f"--collection={each.name}" for each in self.collections))
         self.each(lambda collection: collection.verify_copy(target, has_older_versions=False))
         target.kill()
 

@@ -95,7 +95,7 @@ def test_advice_on_a_segment_that_is_put_back_or_migrated_from_a_backup(tmp_path
 
         temporary.run("restore", "--from", tmp_path / "backup")
         assert len(keys_of(temporary, "notes")) == 500
-        migrate = ["migrate", "--from", temporary.uri, "--collection", "notes"]
+        migrate = ["migrate", "--from", temporary.uri, "--collection", "notes", "--final"]
         assert "first rename or drop" in server.run(*migrate, status=1).stderr
         server.rest("collections/rename", collectionName="notes", newCollectionName="damaged")
         server.run(*migrate)

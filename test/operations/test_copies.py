@@ -165,7 +165,7 @@ def test_an_export_and_a_migration_keep_the_newest_row_of_a_key(source, tmp_path
     with standalone(tmp_path / "target") as target:
         target.run("import", tmp_path / "rows.parquet", "--collection", "imported")
         assert contents(target, "imported") == contents(source, name)
-        target.run("migrate", "--from", source.uri, "--collection", name, "--merge-duplicates")
+        target.run("migrate", "--from", source.uri, "--collection", name, "--merge-duplicates", "--final")
         assert contents(target, name) == contents(source, name)
 
 

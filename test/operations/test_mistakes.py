@@ -166,27 +166,12 @@ def test_commands_fail_on_the_wrong_server(server, empty):
         assert "requires no login" in server.run("replication", *command, "--target", empty.uri, status=1).stderr
 
 
-@pytest.mark.parametrize("name, params", [("moved", {}), ("expiring", {"ttlSeconds": 3600})])
-def test_a_resumed_migration_keeps_the_rows_of_an_application(server, tmp_path, name, params):
-    with standalone(tmp_path / "source") as source:
-        source.rest("collections/create", collectionName=name, dimension=2, params=params)
-        source.rest("entities/insert", collectionName=name, data=[{"id": 1, "vector": [1, 0], "name": "copied"}] * 2)
-        source.run("load", name)
-        server.run("migrate", "--from", source.uri, status=1)
-        server.rest("entities/insert", collectionName=name, data=[{"id": 2, "vector": [1, 0], "name": "new"}])
-        server.run("migrate", "--from", source.uri, "--merge-duplicates", status=1)
-        assert names_in(server, name) == ["copied", "new"]
-        if params:
-            server.run("migrate", "--from", source.uri, "--merge-duplicates", "--delete-extra-rows")
-            assert names_in(server, name) == ["copied"]
-
-
 def test_of_two_migrations_the_later_one_completes(server, tmp_path):
     with standalone(tmp_path / "source") as source:
         source.rest("collections/create", collectionName="both", dimension=2)
         source.rest("entities/insert", collectionName="both", data=[{"id": key, "vector": [1, 0]} for key in range(30_000)])
         source.run("load", "both")
-        migrate = "migrate", "--from", source.uri
+        migrate = "migrate", "--from", source.uri, "--final"
         with suspended(server, migrate, lambda: "both" in server.rest("collections/list")) as first:
             server.run(*migrate)
             assert "has taken over" in resume(first)

@@ -6,16 +6,20 @@ import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.RemoteCollection;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.wire.meta.DatabaseMeta;
+import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.proto.milvus.ListDatabasesRequest;
 import io.elanus.wire.proto.milvus.ShowCollectionsRequest;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
-/// `elanus migrate`: copies the collections of a running Milvus. A collection that fails does not
-/// keep the others from being copied.
+/// `elanus migrate`: runs one pass over the collections of a running Milvus. A collection that fails
+/// does not keep the others from being copied, but from being finished.
 final class MigrateCommand implements Command {
   @Override
   public String help() {
@@ -23,9 +27,12 @@ final class MigrateCommand implements Command {
     Usage: elanus migrate --from URI [OPTIONS]
 
     Copies the databases, schemas, partitions, indexes, aliases and rows of a running Milvus 2.3 or later, or of
-    another Elanus, to the server at --uri, and then compares every row. Primary keys are kept. The source is
-    only read; its collections must be loaded, and should not be written meanwhile. If the command is
-    interrupted, run it again to continue. Without --db and --collection, all databases are copied.
+    another Elanus, to the server at --uri. Primary keys are kept. The source is only read, and its collections
+    must be loaded. Without --db and --collection, all databases are copied.
+
+    Each run is a pass that applies only the differences, and the source may be written meanwhile. To finish,
+    stop those writes and run the last pass with --final. Until then, the copies are read-only. If a pass is
+    interrupted, run it again.
 
     Options:
       --from URI             The source.
@@ -33,9 +40,11 @@ final class MigrateCommand implements Command {
       --from-ca FILE, --from-cert FILE, --from-key FILE
                              The TLS files for it.
       --collection NAME      Copies only this collection. Can be repeated.
+      --final                Runs the last pass, which verifies the copies and makes them writable.
+      --time-field NAME      A field that every write sets to the current time. Only the keys and times of the
+                             rows in which it has not changed are read.
       --merge-duplicates     Accepts a source with several rows per primary key, and keeps the row that a
                              query returns.
-      --delete-extra-rows    Deletes the rows that only the target has, in a collection with a time to live.
     """;
   }
 
@@ -50,8 +59,9 @@ final class MigrateCommand implements Command {
         "from-cert=",
         "from-key=",
         "collection=",
-        "merge-duplicates",
-        "delete-extra-rows");
+        "final",
+        "time-field=",
+        "merge-duplicates");
   }
 
   @Override
@@ -63,7 +73,13 @@ final class MigrateCommand implements Command {
         invocation.has("db") || invocation.has("collection")
             ? List.of(invocation.database())
             : databases(source);
+    Migration.Options options =
+        new Migration.Options(
+            invocation.has("final"),
+            invocation.has("merge-duplicates"),
+            invocation.option("time-field"));
     ArrayNode results = JsonNodeFactory.instance.arrayNode();
+    List<Handover> handovers = new ArrayList<>();
     for (String database : databases) {
       List<String> existing = collections(source, database);
       List<String> names =
@@ -78,36 +94,129 @@ final class MigrateCommand implements Command {
       createDatabase(target, database);
       for (String name : names) {
         ObjectNode result = results.addObject().put("database", database).put("collection", name);
-        try {
-          Migration migration =
-              new Migration(
-                  new RemoteCollection(source, database, name),
-                  new RemoteCollection(target, database, name),
-                  invocation.terminal());
-          Migration.Result outcome =
-              migration.run(
-                  invocation.has("merge-duplicates"), invocation.has("delete-extra-rows"));
-          result
-              .put("rows", outcome.rows())
-              .put("verified", true)
-              .put("skipped", outcome.isSkipped());
-        } catch (CommandException | DbException e) {
-          result.put("verified", false).put("error", e.getMessage());
-          invocation.terminal().note("elanus: " + database + "." + name + ": " + e.getMessage());
-        }
+        attempt(
+            result,
+            invocation.terminal(),
+            () -> {
+              Migration migration =
+                  new Migration(
+                      new RemoteCollection(source, database, name),
+                      new RemoteCollection(target, database, name),
+                      invocation.terminal(),
+                      options);
+              Migration.Result pass = migration.run();
+              describe(pass, options, result);
+              if (options.isFinal() && !pass.isSkipped()) {
+                handovers.add(new Handover(migration, pass, result));
+              }
+            });
       }
     }
-    invocation
-        .terminal()
-        .result(
-            results,
-            results.isEmpty()
-                ? "The source has no collections that this user can see; check --from and --from-token."
-                : Terminal.table(
-                    List.of("DATABASE", "COLLECTION", "ROWS", "RESULT"),
-                    results.valueStream().map(MigrateCommand::cells).toList()));
-    return !results.isEmpty()
-        && results.valueStream().allMatch(result -> result.path("verified").asBoolean());
+    if (!results.isEmpty() && !invocation.has("collection")) {
+      reportDropped(source, target, invocation);
+    }
+    if (handovers.size() > 1) {
+      handovers.forEach(
+          each -> attempt(each.result(), invocation.terminal(), each.migration()::confirm));
+    }
+    // All or none, because the writes to the source resume if the last pass fails, and a finished
+    // collection could no longer follow them.
+    if (succeeded(results)) {
+      handovers.forEach(each -> each.run(invocation.terminal()));
+    }
+    invocation.terminal().result(results, summary(results, options));
+    return succeeded(results);
+  }
+
+  /// A migration whose last pass has succeeded, and its entry in the command's result.
+  private record Handover(Migration migration, Migration.Result pass, ObjectNode result) {
+    void run(Terminal terminal) {
+      attempt(result, terminal, () -> migration.finish(pass));
+      result.put("verified", !result.has("error"));
+    }
+  }
+
+  private static void attempt(ObjectNode result, Terminal terminal, Runnable step) {
+    try {
+      step.run();
+    } catch (CommandException | DbException e) {
+      result.put("verified", false).put("error", e.getMessage());
+      terminal.note(
+          "elanus: %s.%s: %s"
+              .formatted(
+                  result.path("database").asString(),
+                  result.path("collection").asString(),
+                  e.getMessage()));
+    }
+  }
+
+  private static boolean succeeded(ArrayNode results) {
+    return !results.isEmpty() && results.valueStream().noneMatch(result -> result.has("error"));
+  }
+
+  private static void describe(
+      Migration.Result pass, Migration.Options options, ObjectNode result) {
+    result
+        .put("rows", pass.outcome().rows())
+        .put("written", pass.written())
+        .put("deleted", pass.deleted())
+        .put("verified", pass.isSkipped())
+        .put("skipped", pass.isSkipped());
+    if (pass.outcome().timeField() != null) {
+      result.put("timeField", pass.outcome().timeField());
+      result.put("comparedByTime", pass.outcome().trusted());
+    }
+    if (!options.isFinal()) {
+      result.put("lastPassSeconds", pass.lastPass().toMillis() / 1000.0);
+    }
+  }
+
+  /// Names the unfinished copies whose originals the source does not list. They are kept, because
+  /// the list also depends on the user's privileges, and a copy may be from another source.
+  private static void reportDropped(ApiClient source, ApiClient target, Invocation invocation) {
+    try {
+      List<String> listed = invocation.has("db") ? List.of(invocation.database()) : databases(source);
+      for (String database : invocation.has("db") ? listed : databases(target)) {
+        Set<String> names = new TreeSet<>(collections(target, database));
+        if (listed.contains(database)) {
+          collections(source, database).forEach(names::remove);
+        }
+        for (String name : names) {
+          RemoteCollection copy = new RemoteCollection(target, database, name);
+          if (copy.describe().properties().containsKey(MigrationLock.PROPERTY)) {
+            invocation
+                .terminal()
+                .note(
+                    "warning: the source has no collection %s; its copy stays read-only until you drop it"
+                        .formatted(copy));
+          }
+        }
+      }
+    } catch (CommandException e) {
+      invocation.terminal().note("warning: cannot look for dropped collections: " + e.getMessage());
+    }
+  }
+
+  private static String summary(ArrayNode results, Migration.Options options) {
+    if (results.isEmpty()) {
+      return "The source has no collections that this user can see; check --from and --from-token.";
+    }
+    String table =
+        Terminal.table(
+            List.of("DATABASE", "COLLECTION", "ROWS", "WRITTEN", "DELETED", "RESULT"),
+            results.valueStream().map(result -> cells(result, options)).toList());
+    if (results.valueStream().allMatch(result -> result.path("verified").asBoolean())) {
+      return table;
+    }
+    double seconds =
+        results.valueStream().mapToDouble(each -> each.path("lastPassSeconds").asDouble(0)).sum();
+    String next =
+        succeeded(results)
+            ? "To finish it, stop the writes to the source and repeat this command with --final.%nThat pass will take about %s, plus the time to write what changes until then."
+                .formatted(Terminal.count((long) Math.ceil(seconds), "second"))
+            : "Correct the failures and repeat this command.";
+    return "%s%n%nThe migration is NOT finished, and the unfinished copies are read-only.%n%s"
+        .formatted(table, next);
   }
 
   static List<String> databases(ApiClient source) {
@@ -142,15 +251,32 @@ final class MigrateCommand implements Command {
     }
   }
 
-  private static List<String> cells(JsonNode result) {
-    return List.of(
-        result.path("database").asString(),
-        result.path("collection").asString(),
-        result.has("rows") ? Terminal.number(result.path("rows").asLong()) : "",
-        result.has("error")
-            ? "FAILED: " + result.path("error").asString()
-            : result.path("skipped").asBoolean()
-                ? "skipped: verified earlier, not compared again"
-                : "every row verified");
+  private static List<String> cells(JsonNode result, Migration.Options options) {
+    List<String> cells = new ArrayList<>();
+    cells.add(result.path("database").asString());
+    cells.add(result.path("collection").asString());
+    for (String count : List.of("rows", "written", "deleted")) {
+      cells.add(result.has(count) ? Terminal.number(result.path(count).asLong()) : "");
+    }
+    cells.add(verdict(result, options));
+    return cells;
+  }
+
+  private static String verdict(JsonNode result, Migration.Options options) {
+    if (result.has("error")) {
+      return "FAILED: " + result.path("error").asString();
+    }
+    if (result.path("skipped").asBoolean()) {
+      return "skipped: verified earlier, not compared again";
+    }
+    if (!result.path("verified").asBoolean()) {
+      return options.isFinal() ? "not finished, because another one failed" : "copied, not final";
+    }
+    return result.has("timeField")
+        ? "verified, relying on an unchanged %s for %s"
+            .formatted(
+                result.path("timeField").asString(),
+                Terminal.count(result.path("comparedByTime").asLong(), "row"))
+        : "every row verified";
   }
 }

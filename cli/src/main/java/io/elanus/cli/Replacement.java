@@ -84,7 +84,7 @@ record Replacement(CollectionDefinition old, List<ReplicaInfo> replicas) {
   private Map<String, String> properties(CollectionSchema schema) {
     Map<String, String> kept = new TreeMap<>(old.properties());
     kept.keySet().removeAll(SelectionOptions.PROPERTIES);
-    kept.remove(CollectionDefinition.CHECKPOINT_PROPERTY);
+    kept.keySet().removeAll(CollectionDefinition.MIGRATION_PROPERTIES);
     if (isRejected(() -> TtlValidator.check(schema, Map.of(), kept))) {
       kept.remove(PropertyKeys.TTL_FIELD);
     }

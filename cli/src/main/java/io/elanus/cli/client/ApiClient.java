@@ -38,6 +38,7 @@ import java.util.Base64;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.logging.Level;
@@ -75,6 +76,12 @@ public final class ApiClient implements AutoCloseable {
 
   private final Endpoint endpoint;
   private final String tokenOption;
+  private final String requestPrefix;
+  private final AtomicLong requests = new AtomicLong();
+
+  /// The client whose connections this one uses, or null if it has its own.
+  private final @Nullable ApiClient owner;
+
   private @Nullable ManagedChannel channel;
   private @Nullable HttpClient http;
 
@@ -82,8 +89,21 @@ public final class ApiClient implements AutoCloseable {
   ///
   /// @param tokenOption the option that sets the token, such as `--token`, for error messages
   public ApiClient(Endpoint endpoint, String tokenOption) {
+    this(endpoint, tokenOption, /* requestPrefix= */ "", /* owner= */ null);
+  }
+
+  private ApiClient(
+      Endpoint endpoint, String tokenOption, String requestPrefix, @Nullable ApiClient owner) {
     this.endpoint = endpoint;
     this.tokenOption = tokenOption;
+    this.requestPrefix = requestPrefix;
+    this.owner = owner;
+  }
+
+  /// Returns a view of this client whose gRPC calls have distinct request ids that begin with
+  /// `prefix`. It need not be closed.
+  ApiClient withRequestIds(String prefix) {
+    return new ApiClient(endpoint, tokenOption, prefix, this);
   }
 
   /// Returns a new client of another server, with the same TLS files. The caller closes it.
@@ -128,6 +148,11 @@ public final class ApiClient implements AutoCloseable {
     if (!endpoint.token().isEmpty()) {
       headers.put(
           Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), encodedToken());
+    }
+    if (!requestPrefix.isEmpty()) {
+      headers.put(
+          Metadata.Key.of("client_request_id", Metadata.ASCII_STRING_MARSHALLER),
+          requestPrefix + requests.incrementAndGet());
     }
     return ClientInterceptors.intercept(
         connection(), MetadataUtils.newAttachHeadersInterceptor(headers));
@@ -277,6 +302,9 @@ public final class ApiClient implements AutoCloseable {
   }
 
   private synchronized ManagedChannel connection() {
+    if (owner != null) {
+      return owner.connection();
+    }
     if (channel == null) {
       CHANNEL_LOG.setLevel(Level.SEVERE);
       // The address is the path of the target, where the brackets of IPv6 must be escaped.
@@ -307,6 +335,9 @@ public final class ApiClient implements AutoCloseable {
   }
 
   private synchronized HttpClient http() {
+    if (owner != null) {
+      return owner.http();
+    }
     if (http == null) {
       HttpClient.Builder builder =
           HttpClient.newBuilder()

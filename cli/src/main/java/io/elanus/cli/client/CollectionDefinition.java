@@ -13,6 +13,7 @@ import io.elanus.common.ingest.ExactJson;
 import io.elanus.common.ingest.RowAssembler;
 import io.elanus.frontend.grpc.convert.KeyValuePairs;
 import io.elanus.frontend.grpc.convert.SchemaConverter;
+import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.proto.common.ConsistencyLevel;
 import io.elanus.wire.proto.common.KeyValuePair;
@@ -50,8 +51,12 @@ public record CollectionDefinition(
   /// The column of an exported file that holds the partition of each row.
   public static final String PARTITION_COLUMN = "$partition";
 
-  /// The property in which a migration saves its progress. It is not copied to another collection.
-  public static final String CHECKPOINT_PROPERTY = "elanus.migration";
+  /// The property in which a migration saves its state.
+  public static final String MIGRATION_STATE = "elanus.migration";
+
+  /// The properties of a migration, which are not copied to another collection.
+  public static final Set<String> MIGRATION_PROPERTIES =
+      Set.of(MIGRATION_STATE, MigrationLock.PROPERTY);
 
   public static final String DEFAULT_PARTITION = "_default";
 

@@ -84,7 +84,7 @@ public final class DefinitionDiff {
 
   /// Returns the values of the collection and of each of its fields, functions, indexes and
   /// partitions.
-  private static Map<String, Map<String, String>> parts(CollectionDefinition definition) {
+  public static Map<String, Map<String, String>> parts(CollectionDefinition definition) {
     Map<String, Map<String, String>> parts = new LinkedHashMap<>();
     DescribeCollectionResponse.Builder description = definition.description().toBuilder();
     if (!definition.partitions().isEmpty()) {

@@ -44,8 +44,11 @@ public record Page(List<NamedColumn> columns, Column keys) {
     return keys.rows();
   }
 
-  /// Returns a copy with only the `selected` rows.
+  /// Returns a page with only the `selected` rows.
   public Page take(BitSet selected) {
+    if (selected.cardinality() == rows()) {
+      return this;
+    }
     return new Page(
         columns.stream()
             .map(each ->
@@ -103,11 +106,15 @@ public record Page(List<NamedColumn> columns, Column keys) {
 
   /// Returns the key of a row as a literal of the filter language.
   public String key(int row) {
-    if (keys.type() == DataType.INT64) {
-      return Long.toString(keys.longAt(row));
-    }
+    return keys.type() == DataType.INT64
+        ? Long.toString(keys.longAt(row))
+        : literal(keys.stringAt(row));
+  }
+
+  /// Returns `text` as a literal of the filter language.
+  public static String literal(String text) {
     StringBuilder literal = new StringBuilder("\"");
-    for (char c : keys.stringAt(row).toCharArray()) {
+    for (char c : text.toCharArray()) {
       switch (c) {
         case '"', '\\' -> literal.append('\\').append(c);
         case '\n' -> literal.append("\\n");

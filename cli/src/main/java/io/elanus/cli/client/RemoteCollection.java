@@ -8,9 +8,14 @@ import io.elanus.common.ingest.NamedColumn;
 import io.elanus.frontend.grpc.convert.FieldDataCodec;
 import io.elanus.frontend.grpc.convert.KeyValuePairs;
 import io.elanus.wire.meta.DatabaseMeta;
+import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.proto.common.ConsistencyLevel;
+import io.elanus.wire.proto.common.IndexState;
 import io.elanus.wire.proto.common.KeyValuePair;
 import io.elanus.wire.proto.common.LoadState;
+import io.elanus.wire.proto.milvus.AddCollectionFieldRequest;
+import io.elanus.wire.proto.milvus.AllocTimestampRequest;
+import io.elanus.wire.proto.milvus.AlterCollectionFieldRequest;
 import io.elanus.wire.proto.milvus.AlterCollectionRequest;
 import io.elanus.wire.proto.milvus.CreateCollectionRequest;
 import io.elanus.wire.proto.milvus.CreateIndexRequest;
@@ -19,6 +24,7 @@ import io.elanus.wire.proto.milvus.DeleteRequest;
 import io.elanus.wire.proto.milvus.DescribeCollectionRequest;
 import io.elanus.wire.proto.milvus.DescribeCollectionResponse;
 import io.elanus.wire.proto.milvus.DescribeIndexRequest;
+import io.elanus.wire.proto.milvus.DropPartitionRequest;
 import io.elanus.wire.proto.milvus.GetLoadStateRequest;
 import io.elanus.wire.proto.milvus.GetReplicasRequest;
 import io.elanus.wire.proto.milvus.IndexDescription;
@@ -28,6 +34,7 @@ import io.elanus.wire.proto.milvus.QueryRequest;
 import io.elanus.wire.proto.milvus.ReplicaInfo;
 import io.elanus.wire.proto.milvus.ShowPartitionsRequest;
 import io.elanus.wire.proto.milvus.UpsertRequest;
+import io.elanus.wire.proto.schema.FieldSchema;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -55,6 +62,12 @@ public record RemoteCollection(ApiClient client, String database, String name) {
 
   public RemoteCollection sibling(String otherName) {
     return new RemoteCollection(client, database, otherName);
+  }
+
+  /// Returns this collection for the requests of the `holder` of its [MigrationLock].
+  public RemoteCollection lockedBy(String holder) {
+    return new RemoteCollection(
+        client.withRequestIds(MigrationLock.requestPrefix(holder)), database, name);
   }
 
   public boolean exists() {
@@ -128,7 +141,7 @@ public record RemoteCollection(ApiClient client, String database, String name) {
         .filter(field -> !field.getIsDynamic())
         .forEach(schema::addFields);
     Map<String, String> properties = new TreeMap<>(definition.properties());
-    properties.remove(CollectionDefinition.CHECKPOINT_PROPERTY);
+    properties.keySet().removeAll(CollectionDefinition.MIGRATION_PROPERTIES);
     properties.remove(PropertyKeys.PRESERVE_FIELD_IDS);
     properties.putAll(extraProperties);
     CreateCollectionRequest request =
@@ -197,6 +210,63 @@ public record RemoteCollection(ApiClient client, String database, String name) {
     client.call(database, stub -> stub.createIndex(request));
   }
 
+  /// Flushes the rows and waits until no index has any left to build.
+  public void buildIndexes(Terminal terminal) {
+    client.rest("collections/flush", request());
+    try (Progress progress = new Progress(terminal, "indexing " + this, /* unit= */ "")) {
+      while (true) {
+        List<IndexDescription> building =
+            indexes().stream().filter(index -> index.getState() != IndexState.Failed).toList();
+        long pending = building.stream().mapToLong(IndexDescription::getPendingIndexRows).sum();
+        long total = building.stream().mapToLong(IndexDescription::getTotalRows).sum();
+        if (pending == 0) {
+          return;
+        }
+        progress.update(total - pending, total);
+        ApiClient.pause(POLL_INTERVAL);
+      }
+    }
+  }
+
+  public void dropIndex(String index) {
+    client.rest("indexes/drop", request().put("indexName", index));
+  }
+
+  /// Releases and drops a partition.
+  public void dropPartition(String partition) {
+    ObjectNode release = request();
+    release.putArray("partitionNames").add(partition);
+    client.rest("partitions/release", release);
+    DropPartitionRequest request =
+        DropPartitionRequest.newBuilder()
+            .setDbName(database)
+            .setCollectionName(name)
+            .setPartitionName(partition)
+            .build();
+    client.call(database, stub -> stub.dropPartition(request));
+  }
+
+  public void addField(FieldSchema field) {
+    AddCollectionFieldRequest request =
+        AddCollectionFieldRequest.newBuilder()
+            .setDbName(database)
+            .setCollectionName(name)
+            .setSchema(field.toByteString())
+            .build();
+    client.call(database, stub -> stub.addCollectionField(request));
+  }
+
+  public void alterField(String field, List<KeyValuePair> params) {
+    AlterCollectionFieldRequest request =
+        AlterCollectionFieldRequest.newBuilder()
+            .setDbName(database)
+            .setCollectionName(name)
+            .setFieldName(field)
+            .addAllProperties(params)
+            .build();
+    client.call(database, stub -> stub.alterCollectionField(request));
+  }
+
   public void setProperties(Map<String, String> properties) {
     alter(AlterCollectionRequest.newBuilder().addAllProperties(KeyValuePairs.toList(properties)));
   }
@@ -210,8 +280,12 @@ public record RemoteCollection(ApiClient client, String database, String name) {
     }
     List<String> added = keys.stream().filter(key -> !original.containsKey(key)).toList();
     if (!added.isEmpty()) {
-      alter(AlterCollectionRequest.newBuilder().addAllDeleteKeys(added));
+      dropProperties(added);
     }
+  }
+
+  public void dropProperties(List<String> keys) {
+    alter(AlterCollectionRequest.newBuilder().addAllDeleteKeys(keys));
   }
 
   private void alter(AlterCollectionRequest.Builder request) {
@@ -226,6 +300,10 @@ public record RemoteCollection(ApiClient client, String database, String name) {
         GetLoadStateRequest.newBuilder().setDbName(database).setCollectionName(name).build();
     return client.call(database, stub -> stub.getLoadState(request)).getState()
         == LoadState.LoadStateLoaded;
+  }
+
+  public void release() {
+    client.rest("collections/release", request());
   }
 
   /// Loads all of the collection, with as many replicas as it has, and waits for that.
@@ -281,7 +359,25 @@ public record RemoteCollection(ApiClient client, String database, String name) {
   /// Returns the exact number of rows of a loaded collection that match `filter`, which may be
   /// empty.
   public long count(String filter) {
-    QueryRequest request = query(filter).addOutputFields("count(*)").build();
+    return count(query(filter));
+  }
+
+  /// Returns a timestamp that follows all acknowledged writes, or 0 if the server refuses.
+  long allocTimestamp() {
+    try {
+      return client
+          .call(database, stub -> stub.allocTimestamp(AllocTimestampRequest.getDefaultInstance()))
+          .getTimestamp();
+    } catch (CommandException e) {
+      if (!e.isResponse()) {
+        throw e;
+      }
+      return 0;
+    }
+  }
+
+  long count(QueryRequest.Builder query) {
+    QueryRequest request = query.addOutputFields("count(*)").build();
     return client
         .call(database, stub -> stub.query(request))
         .getFieldsData(0)

@@ -6,6 +6,7 @@ import io.elanus.base.schema.PropertyKeys;
 import io.elanus.frontend.grpc.convert.FieldDataCodec;
 import io.elanus.frontend.grpc.convert.KeyValuePairs;
 import io.elanus.wire.meta.ImportStatus;
+import io.elanus.wire.proto.common.ConsistencyLevel;
 import io.elanus.wire.proto.milvus.QueryRequest;
 import io.elanus.wire.proto.milvus.QueryResults;
 import io.elanus.wire.proto.schema.FieldData;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// Not thread-safe.
 public final class RowScanner {
   private static final int FIRST_PAGE_ROWS = 64;
-  private static final int MAX_PAGE_ROWS = 4096;
+  private static final int MAX_PAGE_ROWS = 16_384;
   private static final long PAGE_BYTES = 4 << 20;
 
   /// Receives rows of a partition.
@@ -35,7 +36,11 @@ public final class RowScanner {
   private final FieldSchema key;
   private final String zone;
   private int pageRows = FIRST_PAGE_ROWS;
+  private int maxPageRows = MAX_PAGE_ROWS;
   private long snapshotTs;
+
+  /// For a server without snapshots, the time up to which every page must include the writes.
+  private long guaranteeTs;
 
   /// Creates a scanner of the stored fields of `definition` that returns timestamps in UTC. In
   /// another zone, a timestamp may fall outside the years 1 to 9999.
@@ -73,13 +78,42 @@ public final class RowScanner {
   /// unfinished import or restore job, whose rows the pages would omit.
   public RowScanner open() {
     // The second query finds a job that began between the first one's check and its snapshot.
-    for (int i = 0; i < 2; i++) {
+    // A server without snapshots reports no jobs either.
+    for (int i = 0; i < (snapshotTs == 0 ? 1 : 2); i++) {
       query(
           request(keysAfter(null), /* limit= */ 1)
               .addOutputFields(key.name())
               .addQueryParams(KeyValuePairs.of(ImportStatus.REQUIRE_NO_JOBS, "true")));
     }
     return this;
+  }
+
+  /// Like [#open], but begins anew, and lets later reads omit the writes after this call even if
+  /// the server has no snapshots. Milvus would otherwise delay each until its next time tick.
+  public RowScanner reopen() {
+    refresh();
+    long now = collection.allocTimestamp();
+    open();
+    guaranteeTs = snapshotTs == 0 ? now : 0;
+    return this;
+  }
+
+  /// Makes the next page see all acknowledged writes, and begin a new snapshot.
+  public void refresh() {
+    snapshotTs = 0;
+    guaranteeTs = 0;
+  }
+
+  /// Returns the number of rows, including those that share a key, after at least the writes that
+  /// the pages see. The arguments are those of [#next].
+  public long countRows(String partition, String filter) {
+    return collection.count(
+        query(filter).addAllPartitionNames(partition.isEmpty() ? List.of() : List.of(partition)));
+  }
+
+  /// Like [#countRows], for the rows outside growing segments. An upsert of one lowers the number.
+  public long countSealedRows() {
+    return collection.count(query("").addQueryParams(KeyValuePairs.of("ignore_growing", "true")));
   }
 
   /// Passes the rows of `partitions`, which must be all that exist, to `sink`. The rows that a key
@@ -90,8 +124,8 @@ public final class RowScanner {
       List<String> partitions, String filter, boolean onlyShared, Sink<E> sink) throws E {
     boolean sharesKeys =
         partitions.size() > 1
-            && partitions.stream().mapToLong(each -> keysOnly().count(each, filter)).sum()
-                > keysOnly().count(/* partition= */ "", filter);
+            && partitions.stream().mapToLong(each -> keysOnly().countKeys(each, filter)).sum()
+                > keysOnly().countKeys(/* partition= */ "", filter);
     RowScanner reader = onlyShared ? keysOnly() : this;
     for (int i = 0; i < partitions.size() && (sharesKeys || !onlyShared); i++) {
       String partition = partitions.get(i);
@@ -116,13 +150,20 @@ public final class RowScanner {
   }
 
   /// Returns a scanner of only the primary keys in the same snapshot.
-  RowScanner keysOnly() {
-    RowScanner keys = new RowScanner(collection, key, List.of(key.name()), zone);
-    keys.snapshotTs = snapshotTs;
-    return keys;
+  public RowScanner keysOnly() {
+    return select(List.of(key.name()));
   }
 
-  private long count(String partition, String filter) {
+  /// Returns a scanner of `selected` fields, which include the primary key, in the same snapshot.
+  public RowScanner select(List<String> selected) {
+    RowScanner other = new RowScanner(collection, key, selected, zone);
+    other.snapshotTs = snapshotTs;
+    other.guaranteeTs = guaranteeTs;
+    return other;
+  }
+
+  /// Returns the number of distinct keys; the arguments are those of [#next].
+  public long countKeys(String partition, String filter) {
     long rows = 0;
     for (Page page = next(partition, /* after= */ null, filter);
         page != null;
@@ -145,14 +186,20 @@ public final class RowScanner {
             .iterator();
   }
 
-  private QueryRequest.Builder request(String filter, int limit) {
+  private QueryRequest.Builder query(String filter) {
     return collection
         .query(filter)
+        .setConsistencyLevel(guaranteeTs == 0 ? ConsistencyLevel.Strong : ConsistencyLevel.Session)
+        .setGuaranteeTimestamp(guaranteeTs);
+  }
+
+  private QueryRequest.Builder request(String filter, int limit) {
+    return query(filter)
         .addQueryParams(KeyValuePairs.of("limit", Integer.toString(limit)))
         .addQueryParams(KeyValuePairs.of("iterator", "True"))
         .addQueryParams(KeyValuePairs.of("reduce_stop_for_best", "True"))
         .addQueryParams(KeyValuePairs.of(PropertyKeys.TIMEZONE, zone))
-        .setGuaranteeTimestamp(snapshotTs);
+        .setGuaranteeTimestamp(guaranteeTs == 0 ? snapshotTs : guaranteeTs);
   }
 
   private QueryResults query(QueryRequest.Builder request) {
@@ -180,11 +227,14 @@ public final class RowScanner {
     try {
       results = query(request);
     } catch (CommandException e) {
-      if (pageRows == 1 || !String.valueOf(e.getMessage()).contains("maxOutputSize")) {
+      // Neither server has error codes for its limits.
+      boolean isTooMany = String.valueOf(e.getMessage()).contains("max query result window");
+      boolean isTooLarge = String.valueOf(e.getMessage()).contains("maxOutputSize");
+      if (pageRows == 1 || !(isTooMany || isTooLarge)) {
         throw e;
       }
-      // These rows are much larger than expected. Neither server has an error code for that.
-      pageRows = Math.ceilDiv(pageRows, 8);
+      pageRows = Math.ceilDiv(pageRows, isTooMany ? 2 : 8);
+      maxPageRows = isTooMany ? pageRows : maxPageRows;
       return next(partitions, after, filter);
     }
     List<FieldData> data =
@@ -207,7 +257,7 @@ public final class RowScanner {
               .formatted(collection, data.stream().map(FieldData::getFieldName).toList(), fields));
     }
     Page page = Page.of(FieldDataCodec.read(data), key.name());
-    pageRows = Math.clamp(PAGE_BYTES * page.rows() / results.getSerializedSize(), 1, MAX_PAGE_ROWS);
+    pageRows = Math.clamp(PAGE_BYTES * page.rows() / results.getSerializedSize(), 1, maxPageRows);
     return page;
   }
 }
