@@ -121,11 +121,29 @@ public final class AccessManager implements Authenticator, AutoCloseable {
         replay,
         newCredentials,
         () ->
-            authenticate(context, new Credentials(name, update.current().password()), peer(context))
+            mayChangePassword(context, new Credentials(name, update.current().password()))
                 .thenCompose(valid ->
                     valid
                         ? store(context, newCredentials, change)
                         : replayOr(context, replay, newCredentials, reject)));
+  }
+
+  /// Returns whether `current` has the user's password, or the user has none and the caller is an
+  /// administrator. The privilege UpdateUser is not enough, because it would then allow taking over
+  /// the account and its roles.
+  private CompletableFuture<Boolean> mayChangePassword(CallContext context, Credentials current) {
+    return users
+        .get(context)
+        .thenCompose(snapshot -> {
+          UserMeta user = snapshot.user(current.user());
+          boolean isAdmin =
+              !config.authorizationEnabled()
+                  || snapshot.managementAccess(context.caller().user(), config)
+                      == ManagementAccess.ADMIN;
+          return (user != null && !user.hasPassword() && isAdmin)
+              ? CompletableFuture.completedFuture(true)
+              : snapshot.authenticate(current, peer(context), config, passwords);
+        });
   }
 
   /// Returns the response of an earlier request with the same idempotency key, or runs `otherwise`

@@ -125,7 +125,7 @@ final class PasswordVerifier implements AutoCloseable {
   /// Returns whether `credentials` has the password of `user`, who is null if the name is unknown.
   /// Completes immediately for a cached password. Fails with a retriable error when throttled.
   CompletableFuture<Boolean> verify(Credentials credentials, @Nullable UserMeta user, Peer peer) {
-    String hash = user == null ? DECOY_HASH : user.passwordHash();
+    String hash = (user == null || !user.hasPassword()) ? DECOY_HASH : user.passwordHash();
     byte[] digest = digest(credentials.password(), hash);
     Connection connection = new Connection(credentials.user(), peer);
     if (isVerifiedOnConnection(connection, digest)) {

@@ -33,7 +33,8 @@ public interface AdminApi {
 
   /// Changes the password or the description of a user. A password change fails with
   /// NOT_AUTHENTICATED if the current password is wrong, unless the caller is a superuser, and with
-  /// RATE_LIMIT after too many wrong attempts.
+  /// RATE_LIMIT after too many wrong attempts. Only a superuser or an administrator can set the
+  /// password of a user who has none.
   ///
   /// An invalid new password or description is rejected as in [#createUser].
   CompletableFuture<CatalogService.DdlResponse> updateUser(CallContext context, UserUpdate update);

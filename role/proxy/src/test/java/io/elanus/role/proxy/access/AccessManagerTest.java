@@ -239,6 +239,30 @@ class AccessManagerTest {
   }
 
   @Test
+  void onlyAnAdministratorGivesAPasswordToAUserWithoutOne() {
+    CompletableFuture<Boolean> empty = authenticate("ann", "");
+    Map<String, UserMeta> users =
+        Map.of(
+            "ann", new UserMeta("ann", /* passwordHash= */ "", ""),
+            "bob", new UserMeta("bob", "!none", ""),
+            "dee", new UserMeta("dee", "!none", "", List.of("admin")));
+    loads.getFirst().complete(new RbacMeta(users, Map.of(), new TreeMap<>(), Map.of(), List.of()));
+
+    assertThat(threads.await(empty)).isFalse();
+    assertThat(threads.await(authenticate("bob", "!none"))).isFalse();
+    for (String caller : List.of("ann", "bob")) {
+      assertThatThrownBy(
+              () -> threads.await(update(caller, "", "secret2", /* description= */ null)))
+          .hasMessageContaining("old password not correct");
+    }
+    assertThat(sent).isEmpty();
+
+    threads.await(update("dee", "", "secret2", /* description= */ null));
+
+    assertThat(sent).hasSize(1);
+  }
+
+  @Test
   void validatesNamesAndPasswords() {
     assertRejected("", "secret", "username must be not empty");
     assertRejected("a".repeat(33), "secret", "with length 33, the length of username");
