@@ -1,6 +1,7 @@
 package io.elanus.frontend.grpc.service;
 
 import io.elanus.base.error.DbException;
+import io.elanus.frontend.grpc.convert.RbacMessages;
 import io.elanus.frontend.grpc.convert.UnsupportedFields;
 import io.elanus.frontend.grpc.interceptor.AuthenticationInterceptor;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
@@ -9,17 +10,12 @@ import io.elanus.wire.access.Privileges;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.proto.common.ErrorCode;
 import io.elanus.wire.proto.milvus.GrantEntity;
-import io.elanus.wire.proto.milvus.GrantorEntity;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
-import io.elanus.wire.proto.milvus.ObjectEntity;
 import io.elanus.wire.proto.milvus.OperatePrivilegeRequest;
 import io.elanus.wire.proto.milvus.OperatePrivilegeType;
 import io.elanus.wire.proto.milvus.OperatePrivilegeV2Request;
-import io.elanus.wire.proto.milvus.PrivilegeEntity;
-import io.elanus.wire.proto.milvus.RoleEntity;
 import io.elanus.wire.proto.milvus.SelectGrantRequest;
 import io.elanus.wire.proto.milvus.SelectGrantResponse;
-import io.elanus.wire.proto.milvus.UserEntity;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
@@ -97,22 +93,8 @@ final class GrantCalls {
             new GrantMeta.Scope(database, entity.getObject().getName(), entity.getObjectName()))
         .thenApply(grants -> {
           SelectGrantResponse.Builder response = SelectGrantResponse.newBuilder();
-          grants.forEach(grant -> response.addEntities(toEntity(grant)));
+          grants.forEach(grant -> response.addEntities(RbacMessages.toEntity(grant)));
           return response.setStatus(WireStatus.success()).build();
         });
-  }
-
-  static GrantEntity toEntity(GrantMeta grant) {
-    GrantMeta.Scope scope = grant.scope();
-    return GrantEntity.newBuilder()
-        .setRole(RoleEntity.newBuilder().setName(grant.role()))
-        .setObject(ObjectEntity.newBuilder().setName(scope.objectType()))
-        .setObjectName(scope.object())
-        .setDbName(scope.database())
-        .setGrantor(
-            GrantorEntity.newBuilder()
-                .setUser(UserEntity.newBuilder().setName(grant.grantor()))
-                .setPrivilege(PrivilegeEntity.newBuilder().setName(grant.privilege())))
-        .build();
   }
 }

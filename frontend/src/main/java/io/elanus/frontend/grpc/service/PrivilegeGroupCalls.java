@@ -1,14 +1,13 @@
 package io.elanus.frontend.grpc.service;
 
+import io.elanus.frontend.grpc.convert.RbacMessages;
 import io.elanus.frontend.grpc.convert.UnsupportedFields;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.wire.meta.PrivilegeGroupMeta;
 import io.elanus.wire.proto.common.ErrorCode;
 import io.elanus.wire.proto.milvus.ListPrivilegeGroupsResponse;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.OperatePrivilegeGroupType;
 import io.elanus.wire.proto.milvus.PrivilegeEntity;
-import io.elanus.wire.proto.milvus.PrivilegeGroupInfo;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
@@ -55,17 +54,14 @@ final class PrivilegeGroupCalls {
         .read(context, CatalogService.describeRbac())
         .thenApply(access -> {
           ListPrivilegeGroupsResponse.Builder response = ListPrivilegeGroupsResponse.newBuilder();
-          access.groups().values().forEach(group -> response.addPrivilegeGroups(toInfo(group)));
-          access.builtIn().forEach(group -> response.addPrivilegeGroups(toInfo(group)));
+          access
+              .groups()
+              .values()
+              .forEach(group -> response.addPrivilegeGroups(RbacMessages.toInfo(group)));
+          access
+              .builtIn()
+              .forEach(group -> response.addPrivilegeGroups(RbacMessages.toInfo(group)));
           return response.setStatus(WireStatus.success()).build();
         });
-  }
-
-  static PrivilegeGroupInfo toInfo(PrivilegeGroupMeta group) {
-    PrivilegeGroupInfo.Builder info = PrivilegeGroupInfo.newBuilder().setGroupName(group.name());
-    group
-        .privileges()
-        .forEach(name -> info.addPrivileges(PrivilegeEntity.newBuilder().setName(name)));
-    return info.build();
   }
 }

@@ -2,17 +2,14 @@ package io.elanus.frontend.grpc.service;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.secret.Bcrypt;
+import io.elanus.frontend.grpc.convert.RbacMessages;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.wire.meta.GrantMeta;
-import io.elanus.wire.meta.PrivilegeGroupMeta;
 import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.RoleMeta;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.proto.common.ErrorCode;
 import io.elanus.wire.proto.milvus.BackupRBACMetaResponse;
-import io.elanus.wire.proto.milvus.GrantEntity;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
-import io.elanus.wire.proto.milvus.PrivilegeEntity;
 import io.elanus.wire.proto.milvus.RBACMeta;
 import io.elanus.wire.proto.milvus.RestoreRBACMetaRequest;
 import io.elanus.wire.proto.milvus.RoleEntity;
@@ -57,22 +54,21 @@ final class RbacBackupCalls {
     RBACMeta.Builder backup = RBACMeta.newBuilder();
     for (UserMeta user : access.users().values()) {
       if (!user.name().equals(UserMeta.ROOT)) {
-        UserInfo.Builder info =
-            UserInfo.newBuilder().setUser(user.name()).setPassword(user.passwordHash());
-        user.roles().forEach(role -> info.addRoles(RoleEntity.newBuilder().setName(role)));
-        backup.addUsers(info);
+        backup.addUsers(RbacMessages.toInfo(user));
       }
     }
     for (RoleMeta role : access.roles().values()) {
       if (!RoleMeta.isBuiltIn(role.name())) {
-        backup.addRoles(RoleCalls.toEntity(role));
-        access.grantsOf(role.name()).forEach(grant -> backup.addGrants(GrantCalls.toEntity(grant)));
+        backup.addRoles(RbacMessages.toEntity(role));
+        access
+            .grantsOf(role.name())
+            .forEach(grant -> backup.addGrants(RbacMessages.toEntity(grant)));
       }
     }
     access
         .groups()
         .values()
-        .forEach(group -> backup.addPrivilegeGroups(PrivilegeGroupCalls.toInfo(group)));
+        .forEach(group -> backup.addPrivilegeGroups(RbacMessages.toInfo(group)));
     return backup.build();
   }
 
@@ -80,20 +76,13 @@ final class RbacBackupCalls {
     RBACMeta backup = request.getRBACMeta();
     return new DdlRequest.RestoreRBAC(
         backup.getUsersList().stream().map(RbacBackupCalls::toUser).toList(),
-        backup.getRolesList().stream()
-            .map(role -> new RoleMeta(role.getName(), role.getDescription()))
-            .toList(),
-        backup.getGrantsList().stream().map(RbacBackupCalls::toGrant).toList(),
-        backup.getPrivilegeGroupsList().stream()
-            .map(group ->
-                new PrivilegeGroupMeta(
-                    group.getGroupName(),
-                    group.getPrivilegesList().stream().map(PrivilegeEntity::getName).toList()))
-            .toList());
+        backup.getRolesList().stream().map(RbacMessages::toRole).toList(),
+        backup.getGrantsList().stream().map(RbacMessages::toGrant).toList(),
+        backup.getPrivilegeGroupsList().stream().map(RbacMessages::toGroup).toList());
   }
 
   /// Converts a user, whose `password` is a bcrypt hash. Its cost is limited, because verification
-  /// time grows exponentially with it.
+  /// time grows exponentially with it. Any other text leaves the user without a password.
   private static UserMeta toUser(UserInfo info) {
     int cost = Bcrypt.cost(info.getPassword());
     if (cost > Bcrypt.MAX_COST) {
@@ -105,14 +94,5 @@ final class RbacBackupCalls {
         info.getPassword(),
         "",
         info.getRolesList().stream().map(RoleEntity::getName).toList());
-  }
-
-  private static GrantMeta toGrant(GrantEntity entity) {
-    return new GrantMeta(
-        entity.getRole().getName(),
-        new GrantMeta.Scope(
-            entity.getDbName(), entity.getObject().getName(), entity.getObjectName()),
-        entity.getGrantor().getPrivilege().getName(),
-        entity.getGrantor().getUser().getName());
   }
 }

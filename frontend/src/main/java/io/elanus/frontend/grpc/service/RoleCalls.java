@@ -1,5 +1,6 @@
 package io.elanus.frontend.grpc.service;
 
+import io.elanus.frontend.grpc.convert.RbacMessages;
 import io.elanus.frontend.grpc.convert.UnsupportedFields;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.meta.RbacMeta;
@@ -94,7 +95,7 @@ final class RoleCalls {
   }
 
   private static RoleResult toResult(RoleMeta role, RbacMeta access, boolean withUsers) {
-    RoleResult.Builder result = RoleResult.newBuilder().setRole(toEntity(role));
+    RoleResult.Builder result = RoleResult.newBuilder().setRole(RbacMessages.toEntity(role));
     if (withUsers) {
       for (UserMeta user : access.users().values()) {
         if (user.roles().contains(role.name())) {
@@ -103,10 +104,6 @@ final class RoleCalls {
       }
     }
     return result.build();
-  }
-
-  static RoleEntity toEntity(RoleMeta role) {
-    return RoleEntity.newBuilder().setName(role.name()).setDescription(role.description()).build();
   }
 
   private CompletableFuture<SelectUserResponse> selectUser(
