@@ -1,6 +1,8 @@
 package io.elanus.cli;
 
 import io.elanus.base.error.DbException;
+import io.elanus.cli.access.AccessMigration;
+import io.elanus.cli.access.AccessReport;
 import io.elanus.cli.client.ApiClient;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.RemoteCollection;
@@ -40,7 +42,8 @@ final class MigrateCommand implements Command {
       --from-ca FILE, --from-cert FILE, --from-key FILE
                              The TLS files for it.
       --collection NAME      Copies only this collection. Can be repeated.
-      --final                Runs the last pass, which verifies the copies and makes them writable.
+      --final                Runs the last pass, which verifies the copies and makes them writable. It also
+                             copies users, roles, grants and database properties.
       --time-field NAME      A field that every write sets to the current time. Only the keys and times of the
                              rows in which it has not changed are read.
       --merge-duplicates     Accepts a source with several rows per primary key, and keeps the row that a
@@ -124,8 +127,11 @@ final class MigrateCommand implements Command {
     if (succeeded(results)) {
       handovers.forEach(each -> each.run(invocation.terminal()));
     }
-    invocation.terminal().result(results, summary(results, options));
-    return succeeded(results);
+    AccessReport access = copyAccess(invocation, source, target, databases, results);
+    invocation
+        .terminal()
+        .result(results.deepCopy().addAll(access.json()), summary(results, options) + access.text());
+    return succeeded(results) && access.isComplete();
   }
 
   /// A migration whose last pass has succeeded, and its entry in the command's result.
@@ -217,6 +223,22 @@ final class MigrateCommand implements Command {
             : "Correct the failures and repeat this command.";
     return "%s%n%nThe migration is NOT finished, and the unfinished copies are read-only.%n%s"
         .formatted(table, next);
+  }
+
+  /// Copies users, roles, grants and database properties in the last pass, unless that has failed.
+  /// The source then stays in use, and the copies would miss its later changes.
+  private static AccessReport copyAccess(
+      Invocation invocation,
+      ApiClient source,
+      ApiClient target,
+      List<String> databases,
+      ArrayNode results) {
+    if (!invocation.has("final") || results.valueStream().anyMatch(each -> each.has("error"))) {
+      return new AccessReport();
+    }
+    boolean isWholeServer = !invocation.has("db") && !invocation.has("collection");
+    return new AccessMigration(source, target)
+        .run(databases, isWholeServer, invocation.options("collection"), results);
   }
 
   static List<String> databases(ApiClient source) {
