@@ -155,8 +155,12 @@ def test_an_overtaken_command_cannot_write_to_the_finished_target(source, server
 
 
 def test_a_killed_pass_leaves_the_target_read_only_and_is_continued(source, server, tmp_path):
+    def kill():
+        wait_for("the first page", lambda: server.rows(name, ["count(*)"]) == [{"count(*)": FIRST_PAGE_ROWS}])
+        process.kill()
+
     name = create(source, range(1500))  # More rows than the source returns at once.
-    with intercepted(source, once(lambda: process.kill())) as uri:
+    with intercepted(source, once(kill)) as uri:
         process = Process(server.client_command("migrate", "--from", uri, "--collection", name, "--final"), tmp_path / "log")
         process.start()
         wait_for("the kill", lambda: not process.is_alive())

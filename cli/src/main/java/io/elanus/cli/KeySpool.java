@@ -13,8 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
 
-/// Keeps any number of primary keys with their partitions in a temporary file. The file has no
-/// name once it is open, so a killed command leaves nothing behind.
+/// Keeps any number of primary keys with their partitions in a temporary file. The file has no name
+/// once it is open, so a killed command leaves nothing behind.
 ///
 /// Not thread-safe.
 final class KeySpool implements AutoCloseable {
@@ -23,6 +23,7 @@ final class KeySpool implements AutoCloseable {
 
   private final FileChannel file;
   private final Writer writer;
+  private long size;
 
   KeySpool() {
     try {
@@ -42,9 +43,15 @@ final class KeySpool implements AutoCloseable {
   void add(String partition, String key) {
     try {
       writer.write(partition + "\n" + key + "\n");
+      size++;
     } catch (IOException e) {
       throw failure(e);
     }
+  }
+
+  /// Returns the number of keys that [#drain] has yet to pass on.
+  long size() {
+    return size;
   }
 
   /// Passes all keys to `action`, in batches of one partition that fit into a filter, and forgets
@@ -63,6 +70,7 @@ final class KeySpool implements AutoCloseable {
           keys.add(lines.readLine());
           chars += keys.getLast().length();
         }
+        size -= keys.size();
         action.accept(partition, keys);
       }
       file.truncate(0);

@@ -20,8 +20,8 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
-/// `elanus migrate`: runs one pass over the collections of a running Milvus. A collection that fails
-/// does not keep the others from being copied, but from being finished.
+/// `elanus migrate`: runs one pass over the collections of a running Milvus. A collection that
+/// fails does not keep the others from being copied, but from being finished.
 final class MigrateCommand implements Command {
   @Override
   public String help() {
@@ -181,7 +181,8 @@ final class MigrateCommand implements Command {
   /// the list also depends on the user's privileges, and a copy may be from another source.
   private static void reportDropped(ApiClient source, ApiClient target, Invocation invocation) {
     try {
-      List<String> listed = invocation.has("db") ? List.of(invocation.database()) : databases(source);
+      List<String> listed =
+          invocation.has("db") ? List.of(invocation.database()) : databases(source);
       for (String database : invocation.has("db") ? listed : databases(target)) {
         Set<String> names = new TreeSet<>(collections(target, database));
         if (listed.contains(database)) {

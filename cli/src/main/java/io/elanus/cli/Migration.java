@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 final class Migration {
+  /// The usual time of the checks and the handover, which only the last pass has.
+  private static final Duration LAST_PASS_OVERHEAD = Duration.ofSeconds(1);
+
   /// What the user has asked for.
   ///
   /// @param isFinal whether this is the last pass, during which the source is not written
@@ -91,7 +94,11 @@ final class Migration {
     if (state != null && state.outcome() != null && earlierHolder == null) {
       checkUnchanged(state.sourceRows());
       return new Result(
-          state.outcome(), /* written= */ 0, /* deleted= */ 0, Duration.ZERO, /* isSkipped= */ true);
+          state.outcome(),
+          /* written= */ 0,
+          /* deleted= */ 0,
+          Duration.ZERO,
+          /* isSkipped= */ true);
     }
     if (state != null && earlierHolder == null) {
       throw new CommandException(
@@ -179,19 +186,19 @@ final class Migration {
       removeExtras(pass);
       Duration elapsed = since(begin);
       MigrationPass.Counts counts = pass.counts();
-      if (counted > counts.rows() && !options.mergesDuplicates() && counted == originals.countRows("", "")) {
+      if (counted > counts.rows()
+          && !options.mergesDuplicates()
+          && counted == originals.countRows("", "")) {
         terminal.note("warning: " + source + ": " + duplicates(counted, counts.rows()));
       }
       save(latest, /* outcome= */ null);
-      if (counts.written() > 0) {
-        target.buildIndexes(terminal);
+      target.buildIndexes(terminal);
+      Duration lastPass = renewsRows() ? elapsed : elapsed.minus(counts.writing());
+      if (timeField != null) {
+        // It scans the times of both sides, and the keys of the target for restoreOrder.
+        lastPass = scanOfTimes.multipliedBy(definition.partitions().size() < 2 ? 2 : 3);
       }
-      // The last pass reads from both sides what this one has read.
-      Duration lastPass =
-          timeField != null
-              ? scanOfTimes.multipliedBy(2)
-              : renewsRows() ? elapsed : elapsed.minus(counts.writing());
-      return result(counts, timeField, lastPass);
+      return result(counts, timeField, lastPass.plus(LAST_PASS_OVERHEAD));
     }
   }
 
@@ -240,7 +247,7 @@ final class Migration {
   }
 
   /// Returns whether the last pass must write every row. An upsert that changes no value renews the
-  /// time to live of a row, so an older copy would expire too early. A time field shows such upserts.
+  /// time to live of a row, so an older copy would expire too early. A time field would show it.
   private boolean renewsRows() {
     String time = options.timeField();
     return PropertyKeys.ttlMs(definition.properties()) > 0
@@ -267,7 +274,8 @@ final class Migration {
     List<String> current = source.partitions();
     for (String partition : target.partitions()) {
       if (!definition.partitions().contains(partition) && !current.contains(partition)) {
-        terminal.note("dropping the partition %s of %s, like its source".formatted(partition, target));
+        terminal.note(
+            "dropping the partition %s of %s, like its source".formatted(partition, target));
         target.dropPartition(partition);
       }
     }
@@ -280,7 +288,8 @@ final class Migration {
     if (hasChanged(before, sourceRows)) {
       throw stillWritten("its row count has changed from %d to %d".formatted(before, sourceRows));
     }
-    if (rows > before || (!definition.hasTimeToLive() && originals.countSealedRows() < sealedBefore)) {
+    if (rows > before
+        || (!definition.hasTimeToLive() && originals.countSealedRows() < sealedBefore)) {
       throw stillWritten("rows were replaced during the pass");
     }
     if (sourceRows > rows && pass.hasEndedEarly()) {
@@ -385,8 +394,7 @@ final class Migration {
   }
 
   private void save(TimeField.@Nullable Latest latest, @Nullable Outcome outcome) {
-    target.setProperties(
-        Map.of(CollectionDefinition.MIGRATION_STATE, encode(latest, outcome)));
+    target.setProperties(Map.of(CollectionDefinition.MIGRATION_STATE, encode(latest, outcome)));
   }
 
   private String encode(TimeField.@Nullable Latest latest, @Nullable Outcome outcome) {

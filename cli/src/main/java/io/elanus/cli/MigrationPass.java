@@ -1,6 +1,9 @@
 package io.elanus.cli;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.SystemThreads;
+import io.elanus.base.loop.Threads;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.cli.client.CollectionDefinition;
 import io.elanus.cli.client.CommandException;
@@ -15,26 +18,31 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Makes the rows of a target equal to those of its source, by a merge join on the primary key in
-/// each partition. It holds one page of each side in memory, and depends on no earlier pass having
-/// completed.
+/// each partition. It holds a few pages in memory, and depends on no earlier pass having completed.
 ///
-/// A row that differs is written at once and read back. A row that only the target has is deleted
-/// in a separate step, so that a failed or incomplete read of the source deletes nothing.
+/// A row that differs is written and read back. A row that only the target has is deleted in a
+/// separate step, so that a failed or incomplete read of the source deletes nothing.
 ///
 /// Not thread-safe.
 final class MigrationPass implements AutoCloseable {
   /// The size of each of the two samples of [#sampleHasChanged].
   private static final int SAMPLE_KEYS = 1024;
+
+  /// If at most one in this many rows of a page differ, they are read again later, together with
+  /// those of other pages, which saves the requests of many small writes.
+  private static final int MAX_DEFERRED_PART = 32;
 
   /// What a pass has done.
   ///
@@ -57,6 +65,9 @@ final class MigrationPass implements AutoCloseable {
   private final RowScanner originals;
   private final RowScanner copies;
   private final RowScanner newCopies;
+  private final Threads threads =
+      new SystemThreads("migrate", (_, fault) -> fault.printStackTrace());
+  private final KeySpool suspects = new KeySpool();
   private final KeySpool extras = new KeySpool();
   private final KeySpool sample = new KeySpool();
 
@@ -101,15 +112,20 @@ final class MigrationPass implements AutoCloseable {
       for (String partition : definition.scanUnits()) {
         join(
             new Join(originals, copies, partition, /* filter= */ ""),
-            page -> rewritesAll ? _ -> (_, _) -> false : sameValues(page),
+            rewritesAll ? (_, _) -> (_, _) -> false : this::sameValues,
             (page, stale) -> {
               count(partition, page);
-              write(partition, page.take(stale));
+              if (stale.cardinality() * MAX_DEFERRED_PART > page.rows()) {
+                write(partition, page.take(stale));
+              } else {
+                stale.stream().forEach(row -> suspects.add(partition, page.key(row)));
+              }
               progress.update(rows, total);
             },
             extra -> extras.add(partition, extra));
       }
     }
+    compareSuspects();
   }
 
   /// Like [#compareRows], but reads only the keys and times of the rows whose time proves them
@@ -118,29 +134,34 @@ final class MigrationPass implements AutoCloseable {
     List<String> fields = List.of(key, field.name());
     RowScanner times = originals.select(fields);
     RowScanner copiedTimes = copies.select(fields);
-    try (KeySpool suspects = new KeySpool();
-        Progress progress = new Progress(terminal, "migrating " + source, "rows")) {
+    try (Progress progress = new Progress(terminal, "comparing the times of " + source, "rows")) {
       for (String partition : definition.scanUnits()) {
         join(
             new Join(times, copiedTimes, partition, /* filter= */ ""),
-            page -> sameTimes(page, field, earlier),
+            (page, copy) -> sameTimes(page, copy, field, earlier),
             (page, stale) -> {
               count(partition, page);
               noteLatest(page, field);
               stale.stream().forEach(row -> suspects.add(partition, page.key(row)));
               trusted += page.rows() - stale.cardinality();
-              progress.update(trusted, total);
+              progress.update(rows, total);
             },
             extra -> extras.add(partition, extra));
       }
-      AtomicLong done = new AtomicLong(trusted);
+    }
+    compareSuspects();
+  }
+
+  private void compareSuspects() {
+    long total = suspects.size();
+    try (Progress progress = new Progress(terminal, "updating " + target, "rows")) {
       suspects.drain((partition, keys) -> {
         join(
             new Join(originals, copies, partition, Page.keyFilter(key, keys)),
             this::sameValues,
             (page, stale) -> write(partition, page.take(stale)),
             extra -> extras.add(partition, extra));
-        progress.update(done.addAndGet(keys.size()), total);
+        progress.update(total - suspects.size(), total);
       });
     }
   }
@@ -206,18 +227,30 @@ final class MigrationPass implements AutoCloseable {
   private record Join(RowScanner originals, RowScanner copies, String partition, String filter) {}
 
   /// Passes each page of originals to `onPage`, with its rows that have no equal copy, and the key
-  /// of each copy without an original to `onExtra`.
+  /// of each copy without an original to `onExtra`. Neither may use the scanner of the originals,
+  /// which reads the next page meanwhile.
   private void join(
       Join join,
-      Function<Page, Function<Page, RowEquality>> equality,
+      BiFunction<Page, Page, RowEquality> equality,
       BiConsumer<Page, BitSet> onPage,
       Consumer<String> onExtra) {
     String after = null;
-    for (Page page = join.originals().next(join.partition(), after, join.filter());
-        page != null;
-        page = join.originals().next(join.partition(), after, join.filter())) {
-      onPage.accept(page, match(join, page, after, equality.apply(page), onExtra));
-      after = page.lastKey();
+    Page page = join.originals().next(join.partition(), after, join.filter());
+    while (page != null) {
+      String last = page.lastKey();
+      CompletableFuture<Optional<Page>> next =
+          Futures.submit(
+              threads.blocking("source"),
+              () ->
+                  Optional.ofNullable(
+                      join.originals().next(join.partition(), last, join.filter())));
+      onPage.accept(page, match(join, page, after, equality, onExtra));
+      after = last;
+      try {
+        page = next.join().orElse(null);
+      } catch (CompletionException e) {
+        throw e.getCause() instanceof RuntimeException cause ? cause : e;
+      }
     }
     forEachKey(join.copies().keysOnly(), join.partition(), after, join.filter(), onExtra);
   }
@@ -241,30 +274,34 @@ final class MigrationPass implements AutoCloseable {
       Join join,
       Page page,
       @Nullable String after,
-      Function<Page, RowEquality> equality,
+      BiFunction<Page, Page, RowEquality> equality,
       Consumer<String> onExtra) {
-    Map<String, Integer> rowOfKey = HashMap.newHashMap(page.rows());
-    for (int row = 0; row < page.rows(); row++) {
-      if (rowOfKey.put(page.key(row), row) != null) {
-        throw new CommandException("the source returned the key " + page.key(row) + " twice");
+    int[] order = page.keyOrder();
+    for (int i = 1; i < order.length; i++) {
+      if (page.compareKeys(order[i - 1], page, order[i]) == 0) {
+        throw new CommandException("the source returned the key " + page.key(order[i]) + " twice");
       }
     }
     BitSet stale = new BitSet();
     stale.set(0, page.rows());
-    String last = page.lastKey();
+    String last = page.key(order[order.length - 1]);
     String range = key + " <= " + last + (join.filter().isEmpty() ? "" : " and " + join.filter());
+    int next = 0;
     for (String position = after; !last.equals(position); ) {
       Page copy = join.copies().next(join.partition(), position, range);
       if (copy == null) {
         break;
       }
-      RowEquality isEqual = equality.apply(copy);
-      for (int copyRow = 0; copyRow < copy.rows(); copyRow++) {
-        Integer row = rowOfKey.get(copy.key(copyRow));
-        if (row == null) {
+      RowEquality isEqual = equality.apply(page, copy);
+      for (int copyRow : copy.keyOrder()) {
+        // The range ends with the last key of the page, so this stays within it.
+        while (page.compareKeys(order[next], copy, copyRow) < 0) {
+          next++;
+        }
+        if (page.compareKeys(order[next], copy, copyRow) > 0) {
           onExtra.accept(copy.key(copyRow));
-        } else if (isEqual.test(row, copyRow)) {
-          stale.clear(row);
+        } else if (isEqual.test(order[next], copyRow)) {
+          stale.clear(order[next]);
         }
       }
       position = copy.lastKey();
@@ -272,18 +309,15 @@ final class MigrationPass implements AutoCloseable {
     return stale;
   }
 
-  private Function<Page, RowEquality> sameValues(Page page) {
-    return copy -> new RowComparator(schema, page, copy)::isEqual;
+  private RowEquality sameValues(Page page, Page copy) {
+    return new RowComparator(schema, page, copy)::isEqual;
   }
 
-  private Function<Page, RowEquality> sameTimes(
-      Page page, TimeField field, TimeField.Latest earlier) {
+  private RowEquality sameTimes(Page page, Page copy, TimeField field, TimeField.Latest earlier) {
     Column times = page.column(field.name());
-    return copy -> {
-      RowEquality isEqual = sameValues(page).apply(copy);
-      return (row, copyRow) ->
-          isEqual.test(row, copyRow) && !field.isAmbiguous(field.at(times, row), earlier);
-    };
+    RowEquality isEqual = sameValues(page, copy);
+    return (row, copyRow) ->
+        isEqual.test(row, copyRow) && !field.isAmbiguous(field.at(times, row), earlier);
   }
 
   private void noteLatest(Page page, TimeField field) {
@@ -326,7 +360,7 @@ final class MigrationPass implements AutoCloseable {
 
     newCopies.refresh();
     Join readBack = new Join(originals, newCopies, partition, keys);
-    BitSet wrong = match(readBack, page, /* after= */ null, sameValues(page), _ -> {});
+    BitSet wrong = match(readBack, page, /* after= */ null, this::sameValues, _ -> {});
     if (wrong.isEmpty()) {
       return;
     }
@@ -341,6 +375,8 @@ final class MigrationPass implements AutoCloseable {
 
   @Override
   public void close() {
+    threads.close();
+    suspects.close();
     extras.close();
     sample.close();
   }

@@ -7,7 +7,6 @@ import io.elanus.common.ingest.NamedColumn;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -137,10 +136,25 @@ public record Page(List<NamedColumn> columns, Column keys) {
 
   /// Returns the largest key, in the server's order, as [#key] does. The page must not be empty.
   public String lastKey() {
-    Comparator<Integer> order =
-        keys.type() == DataType.INT64
-            ? Comparator.comparingLong(keys::longAt)
-            : Comparator.comparing(keys::bytesAt, Arrays::compareUnsigned);
-    return key(IntStream.range(0, rows()).boxed().max(order).orElseThrow());
+    int last = 0;
+    for (int row = 1; row < rows(); row++) {
+      last = compareKeys(row, this, last) > 0 ? row : last;
+    }
+    return key(last);
+  }
+
+  /// Returns the rows in the order of their keys, which is normally their own.
+  public int[] keyOrder() {
+    IntStream all = IntStream.range(0, rows());
+    return IntStream.range(1, rows()).allMatch(row -> compareKeys(row - 1, this, row) <= 0)
+        ? all.toArray()
+        : all.boxed().sorted((a, b) -> compareKeys(a, this, b)).mapToInt(row -> row).toArray();
+  }
+
+  /// Compares two keys as the servers do, which order strings by their UTF-8 bytes.
+  public int compareKeys(int row, Page other, int otherRow) {
+    return keys.type() == DataType.INT64
+        ? Long.compare(keys.longAt(row), other.keys.longAt(otherRow))
+        : Arrays.compareUnsigned(keys.bytesAt(row), other.keys.bytesAt(otherRow));
   }
 }

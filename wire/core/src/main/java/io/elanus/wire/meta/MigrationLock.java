@@ -4,8 +4,8 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 
 /// Reserves the rows of a collection for one run of `elanus migrate`, which overwrites whatever
-/// differs from its source. While the collection has [#PROPERTY], only that run may change them.
-/// A run in turn may change only a collection whose lock it holds, so one that was overtaken cannot
+/// differs from its source. While the collection has [#PROPERTY], only that run may change them. A
+/// run in turn may change only a collection whose lock it holds, so one that was overtaken cannot
 /// damage the work of its successor or of applications.
 ///
 /// A run identifies itself by its request ids. This prevents mistakes, and is not access control.

@@ -141,9 +141,11 @@ final class CatalogServiceImpl implements CatalogService {
           runner.run(context, r, _ -> collections.replace(r, importCoord));
       case DdlRequest.UndropCollection r -> runner.run(context, r, collections::undrop);
       case DdlRequest.PurgeCollection r -> runner.run(context, r, retention::purge);
-      case DdlRequest.TruncateCollection r -> runner.run(context, r, _ -> collections.truncate(r, context.requestId()));
+      case DdlRequest.TruncateCollection r ->
+          runner.run(context, r, _ -> collections.truncate(r, context.requestId()));
       case DdlRequest.RenameCollection r -> runner.run(context, r, collections::rename);
-      case DdlRequest.AlterCollection r -> runner.run(context, r, _ -> alterations.alterProperties(r, context.requestId()));
+      case DdlRequest.AlterCollection r ->
+          runner.run(context, r, _ -> alterations.alterProperties(r, context.requestId()));
       case DdlRequest.AlterField r -> runner.run(context, r, alterations::alterField);
       case DdlRequest.AddField r -> runner.run(context, r, alterations::addField);
       case DdlRequest.AddStruct r -> runner.run(context, r, alterations::addStruct);
@@ -151,7 +153,8 @@ final class CatalogServiceImpl implements CatalogService {
       case DdlRequest.Functions r -> runner.run(context, r, functions::alter);
       case DdlRequest.FenceWrites r -> fences.alter(context, r);
       case DdlRequest.CreatePartition r -> runner.run(context, r, partitions::create);
-      case DdlRequest.DropPartition r -> runner.run(context, r, _ -> partitions.drop(r, context.requestId()));
+      case DdlRequest.DropPartition r ->
+          runner.run(context, r, _ -> partitions.drop(r, context.requestId()));
       case DdlRequest.CreateAlias r -> runner.run(context, r, aliases::create);
       case DdlRequest.AlterAlias r -> runner.run(context, r, aliases::alter);
       case DdlRequest.DropAlias r -> runner.run(context, r, aliases::drop);
