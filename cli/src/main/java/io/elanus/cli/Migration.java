@@ -288,8 +288,8 @@ final class Migration {
     if (hasChanged(before, sourceRows)) {
       throw stillWritten("its row count has changed from %d to %d".formatted(before, sourceRows));
     }
-    if (rows > before
-        || (!definition.hasTimeToLive() && originals.countSealedRows() < sealedBefore)) {
+    if (!definition.hasTimeToLive()
+        && (rows > before || originals.countSealedRows() < sealedBefore)) {
       throw stillWritten("rows were replaced during the pass");
     }
     if (sourceRows > rows && pass.hasEndedEarly()) {
