@@ -57,12 +57,28 @@ record EmbeddingProvider(
                   "unsupported text embedding service provider: ["
                       + provider
                       + "] , list of supported [openai, azure_openai, voyageai, cohere, siliconflow,"
-                      + " tei, dashscope, gemini, onnx]");
+                      + " tei, dashscope, gemini, onnx]"
+                      + alternativeTo(provider));
         };
     if (!INT8_PROVIDERS.contains(provider)) {
       params.requireFloats();
     }
     return service;
+  }
+
+  /// Returns the end of the error for a provider that only Milvus has, or else an empty string.
+  private static String alternativeTo(String provider) {
+    String gateway =
+        "the provider openai with function.textEmbedding.providers.openai.url set to an"
+            + " OpenAI-compatible gateway, or compute the vectors in the client";
+    return switch (provider) {
+      case "bedrock", "yc" -> "; instead, use " + gateway;
+      case "vertexai" -> "; instead, use the provider gemini with a Gemini API key, or " + gateway;
+      case "huggingface" ->
+          "; instead, serve the model with Text Embeddings Inference and use the provider tei, or"
+              + " run its ONNX export in the server with the provider onnx";
+      default -> "";
+    };
   }
 
   /// Returns a request with `texts` in the array member `list`. An empty `model` is omitted.

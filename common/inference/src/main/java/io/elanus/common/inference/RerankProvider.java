@@ -61,6 +61,11 @@ record RerankProvider(
               "overlap_tokens");
       case "voyageai" -> voyage(params);
       case "ali" -> dashScope(params);
+      case "huggingface" ->
+          throw DbException.invalid(
+              "unknown rerank model provider:huggingface; instead, serve the model with Text"
+                  + " Embeddings Inference and use the provider tei, or run its ONNX export in the"
+                  + " server with the provider onnx");
       default -> throw DbException.invalid("unknown rerank model provider:" + params.provider());
     };
   }

@@ -397,6 +397,10 @@ class TextEmbeddingsTest {
         .hasMessageContaining("text embedding model provider [cohere] is disabled");
     assertThatThrownBy(() -> vector(function("mine", Map.of()), "a", /* isQuery= */ false))
         .hasMessageContaining("unsupported text embedding service provider: [mine]");
+    Map.of("bedrock", "openai", "yc", "openai", "vertexai", "gemini", "huggingface", "onnx")
+        .forEach((missing, alternative) ->
+            assertThatThrownBy(() -> vector(function(missing, Map.of()), "a", /* isQuery= */ false))
+                .hasMessageContaining("the provider " + alternative));
     assertThatThrownBy(
             () -> vector(function("openai", Map.of("credential", "no")), "a", /* isQuery= */ false))
         .hasMessageContaining("no is not a apikey crediential");

@@ -131,6 +131,7 @@ class TextRerankerTest {
   @Test
   void validatesParametersEvenWithoutDocuments() {
     assertRejected(Map.of("provider", "mine"), "unknown rerank model provider:mine");
+    assertRejected(Map.of("provider", "huggingface"), "use the provider tei");
     assertRejected(Map.of("provider", "vllm"), "endpoint: [] is not a valid http/https link");
     assertRejected(
         Map.of("provider", "vllm", "endpoint", "http://192.168.999.999:80"),
