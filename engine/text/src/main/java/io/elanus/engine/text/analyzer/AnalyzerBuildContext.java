@@ -5,7 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.engine.text.file.FileResourceCache;
 import io.elanus.engine.text.filter.StopWords;
 import io.elanus.engine.text.filter.TokenFilter;
-import io.elanus.engine.text.regex.Regex;
+import io.elanus.engine.text.regex.TermPattern;
 import io.elanus.engine.text.token.Token;
 import io.elanus.engine.text.token.Tokenizer;
 import java.util.ArrayList;
@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// Not thread-safe.
 final class AnalyzerBuildContext {
   private static final int MAX_REGEX_BYTES = 4 << 20;
+  private static final int MAX_REGEX_STEPS = 4096;
   private static final int MAX_FILTERS = 512;
   private static final int MAX_BUILT_IN_STOP_WORDS = 50_000;
 
@@ -37,6 +38,7 @@ final class AnalyzerBuildContext {
   private final Map<String, Set<AnalyzerParams>> usesByResource = new HashMap<>();
   private final List<FileResourceRef> files = new ArrayList<>();
   private long regexBytes;
+  private int regexSteps;
   private int filters;
   private int builtInStopWords;
 
@@ -45,8 +47,17 @@ final class AnalyzerBuildContext {
     this.paths = paths;
   }
 
-  /// Counts a compiled expression. The total is bounded because the schema retains them.
-  void addRegex(Regex regex) {
+  /// Counts a compiled expression. The total is bounded because the schema retains them, and
+  /// because each of them can take its steps on every text.
+  void addRegex(TermPattern regex) {
+    regexSteps += regex.stepsPerCharacter();
+    if (regexSteps > MAX_REGEX_STEPS) {
+      throw DbException.outOfRange(
+          "backtracking steps per character of the regular expressions of an analyzer",
+          regexSteps,
+          0,
+          MAX_REGEX_STEPS);
+    }
     regexBytes += regex.sizeBytes();
     if (regexBytes > MAX_REGEX_BYTES) {
       throw DbException.outOfRange(

@@ -8,6 +8,7 @@ import io.elanus.engine.text.filter.TermOps;
 import io.elanus.engine.text.filter.TokenFilter;
 import io.elanus.engine.text.jieba.JiebaTokenizer;
 import io.elanus.engine.text.token.CharTokenizer;
+import io.elanus.engine.text.token.ThaiTokenizer;
 import io.elanus.engine.text.token.Tokenizer;
 import java.util.ArrayList;
 import java.util.List;
@@ -91,6 +92,24 @@ public final class Analyzers {
               Objects.requireNonNull(StemmerFilter.of("english")),
               TokenFilters.stopFilter(StopWords.english()),
               stopWords(params, context));
+      case "arabic" ->
+          analyzer(
+              CharTokenizer.STANDARD,
+              lowerCase,
+              TokenFilter.mapping(TermOps::foldDigits),
+              TokenFilter.mapping(TermOps::normalizeArabic),
+              Objects.requireNonNull(StemmerFilter.of("arabic")),
+              TokenFilters.stopFilter(context.stopWords(List.of("_arabic_"))),
+              stopWords(params, context));
+      case "thai" -> {
+        LanguageData.require("the thai analyzer");
+        yield analyzer(
+            new ThaiTokenizer(),
+            lowerCase,
+            TokenFilter.mapping(TermOps::foldDigits),
+            TokenFilters.stopFilter(context.stopWords(List.of("_thai_"))),
+            stopWords(params, context));
+      }
       case "chinese" -> {
         LanguageData.require("the chinese analyzer");
         yield analyzer(

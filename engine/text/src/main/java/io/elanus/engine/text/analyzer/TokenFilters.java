@@ -8,7 +8,7 @@ import io.elanus.engine.text.filter.StemmerFilter;
 import io.elanus.engine.text.filter.SynonymFilter;
 import io.elanus.engine.text.filter.TermOps;
 import io.elanus.engine.text.filter.TokenFilter;
-import io.elanus.engine.text.regex.Regex;
+import io.elanus.engine.text.regex.TermPattern;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -36,6 +36,8 @@ final class TokenFilters {
     return switch (name) {
       case "lowercase" -> TokenFilter.mapping(TermOps::lowerCase);
       case "asciifolding" -> TokenFilter.mapping(TermOps::foldToAscii);
+      case "decimaldigit" -> TokenFilter.mapping(TermOps::foldDigits);
+      case "arabic_normalization" -> TokenFilter.mapping(TermOps::normalizeArabic);
       case "alphanumonly" -> TokenFilter.filtering(TermOps::isAsciiAlphanumeric);
       case "cnalphanumonly" -> TokenFilter.filtering(TermOps::hasHanOrAlphanumeric);
       case "cncharonly" -> TokenFilter.filtering(TermOps::hasHan);
@@ -66,9 +68,9 @@ final class TokenFilters {
       case "decompounder" -> decompounder(params, context);
       case "stemmer" -> stemmer(params);
       case "regex" -> {
-        Regex regex = regex(params.string("expr", "must set expr for regex filter"));
+        TermPattern regex = regex(params.string("expr", "must set expr for regex filter"));
         context.addRegex(regex);
-        yield TokenFilter.filtering(regex::find);
+        yield TokenFilter.filtering(regex::accepts);
       }
       case "pinyin" -> pinyin(params);
       default -> throw DbException.invalid("unsupport filter type: " + type);
@@ -163,9 +165,9 @@ final class TokenFilters {
     return stemmer;
   }
 
-  private static Regex regex(String expr) {
+  private static TermPattern regex(String expr) {
     try {
-      return Regex.compile(expr, /* flags= */ 0);
+      return TermPattern.compile(expr);
     } catch (PatternSyntaxException e) {
       throw DbException.invalid(
               "regex expression invalid, expr:" + expr + ", err: " + e.getDescription())

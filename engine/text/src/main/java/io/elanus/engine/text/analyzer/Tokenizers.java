@@ -8,6 +8,7 @@ import io.elanus.engine.text.token.CharClasses;
 import io.elanus.engine.text.token.CharTokenizer;
 import io.elanus.engine.text.token.IcuTokenizer;
 import io.elanus.engine.text.token.LanguageTokenizer;
+import io.elanus.engine.text.token.ThaiTokenizer;
 import io.elanus.engine.text.token.Tokenizer;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -52,6 +53,10 @@ final class Tokenizers {
       case "icu" -> {
         LanguageData.require("the icu tokenizer");
         yield new IcuTokenizer();
+      }
+      case "thai" -> {
+        LanguageData.require("the thai tokenizer");
+        yield new ThaiTokenizer();
       }
       case "lindera" -> LinderaParams.tokenizer(requireParams(params, "lindera"));
       case "char_group" -> charGroup(requireParams(params, "char group"));

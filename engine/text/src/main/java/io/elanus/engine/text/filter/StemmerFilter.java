@@ -38,7 +38,7 @@ public final class StemmerFilter implements TokenFilter {
   public static @Nullable StemmerFilter of(String language) {
     Supplier<SnowballStemmer> stemmers =
         switch (language) {
-          case "arabic" -> ArabicStemmer::new;
+          case "arabic", "arabig" -> ArabicStemmer::new; // Milvus accepts the misspelling.
           case "danish" -> DanishStemmer::new;
           case "dutch" -> DutchStemmer::new;
           case "english" -> EnglishStemmer::new;

@@ -8,8 +8,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.apache.lucene.analysis.CharArraySet;
 import org.apache.lucene.analysis.WordlistLoader;
+import org.apache.lucene.analysis.ar.ArabicAnalyzer;
 import org.apache.lucene.analysis.en.EnglishAnalyzer;
 import org.apache.lucene.analysis.snowball.SnowballFilter;
+import org.apache.lucene.analysis.th.ThaiAnalyzer;
 
 /// The built-in stop word lists, provided by Lucene.
 ///
@@ -44,6 +46,10 @@ public final class StopWords {
       String list = word.length() > 2 ? word.substring(1, word.length() - 1) : "";
       if (word.equals("_english_")) {
         all.addAll(english());
+      } else if (word.equals("_arabic_")) {
+        all.addAll(toStrings(ArabicAnalyzer.getDefaultStopSet()));
+      } else if (word.equals("_thai_")) {
+        all.addAll(toStrings(ThaiAnalyzer.getDefaultStopSet()));
       } else if (word.equals("_" + list + "_") && SNOWBALL.contains(list)) {
         all.addAll(snowball(list));
       } else {

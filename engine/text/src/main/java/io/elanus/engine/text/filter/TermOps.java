@@ -2,12 +2,15 @@ package io.elanus.engine.text.filter;
 
 import io.elanus.engine.text.token.CharClasses;
 import java.nio.charset.StandardCharsets;
+import java.util.function.IntUnaryOperator;
 import org.apache.lucene.analysis.miscellaneous.ASCIIFoldingFilter;
 
 /// The predicates and transformations behind the simple token filters.
 ///
 /// Thread-safe.
 public final class TermOps {
+  private static final int REMOVED = -1;
+
   private TermOps() {}
 
   /// Lowercases each code point independently, so a final sigma gets no special treatment.
@@ -47,6 +50,31 @@ public final class TermOps {
     char[] to = new char[4 * from.length];
     int length = ASCIIFoldingFilter.foldToASCII(from, 0, to, 0, from.length);
     return new String(to, 0, length);
+  }
+
+  /// Replaces the decimal digits of any script with 0 to 9.
+  public static String foldDigits(String term) {
+    return mapCodePoints(term, c -> Character.isDigit(c) ? '0' + Character.digit(c, 10) : c);
+  }
+
+  /// Applies Lucene's Arabic normalization, which unifies variants of letters and removes the
+  /// tatweel and vowel marks. Like Milvus, it also removes the marks U+0653 to U+065F.
+  public static String normalizeArabic(String term) {
+    return mapCodePoints(
+        term,
+        c ->
+            switch (c) {
+              case 0x622, 0x623, 0x625 -> 0x627; // An alef loses its madda or hamza.
+              case 0x629 -> 0x647; // Teh marbuta becomes heh.
+              case 0x649 -> 0x64a; // Alef maksura becomes yeh.
+              default -> (c == 0x640 || (c >= 0x64b && c <= 0x65f)) ? REMOVED : c;
+            });
+  }
+
+  private static String mapCodePoints(String term, IntUnaryOperator mapper) {
+    StringBuilder out = new StringBuilder(term.length());
+    term.codePoints().map(mapper).filter(c -> c != REMOVED).forEach(out::appendCodePoint);
+    return out.toString();
   }
 
   public static boolean isAsciiAlphanumeric(String term) {

@@ -1,7 +1,7 @@
 /// Safe handling of client-supplied regular expressions in filters and analyzers.
 ///
-/// All such expressions must be compiled through [Regex], which bounds their size and makes
-/// matching cancellable.
+/// All such expressions must be compiled through [Regex] or [TermPattern], which bound their size
+/// and make matching cancellable.
 @NullMarked
 package io.elanus.engine.text.regex;
 

@@ -20,7 +20,7 @@ public final class CharTokenizer implements Tokenizer {
     this.isTokenChar = isTokenChar;
   }
 
-  private static boolean isLetterOrDigit(int c) {
+  static boolean isLetterOrDigit(int c) {
     if (c < 128) {
       return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
     }

@@ -4,8 +4,8 @@ package io.elanus.engine.text.token;
 ///
 /// @param start the start offset in the original text, in UTF-16 code units
 /// @param end the exclusive end offset
-/// @param position the position used by phrase queries. It counts code points for the `jieba` and
-///   `icu` tokenizers, and tokens for the others.
+/// @param position the position used by phrase queries. It counts code points for the `jieba`,
+///   `icu` and `thai` tokenizers, and tokens for the others.
 /// @param positionLength the number of positions that the token spans
 public record Token(String term, int start, int end, int position, int positionLength) {
   public Token withTerm(String newTerm) {

@@ -45,6 +45,8 @@ class AnalyzerLimitsTest {
     assertThatThrownBy(() -> withFilters(50_000, "'lowercase'")).hasMessageContaining("filters");
     assertThatThrownBy(() -> withFilters(60, "{'type':'regex','expr':'(a{1000}){15}'}"))
         .hasMessageContaining("regular expressions");
+    assertThatThrownBy(() -> withFilters(17, "{'type':'regex','expr':'(?=a)'}"))
+        .hasMessageContaining("backtracking steps");
   }
 
   @Test

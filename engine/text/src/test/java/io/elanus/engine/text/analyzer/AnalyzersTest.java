@@ -44,6 +44,41 @@ class AnalyzersTest {
   }
 
   @Test
+  void analyzesArabic() {
+    assertThat(filtered("\"arabic_normalization\"", "أرض إلى آمن مدرسة كِتَابٌ عـــربي ب\u0654 x"))
+        .containsExactly("ارض", "الي", "امن", "مدرسه", "كتاب", "عربي", "ب", "x");
+    assertThat(terms("{\"type\":\"arabic\"}", "الكتاب في قَمَر ٤٧ Go"))
+        .containsExactly("كتاب", "قمر", "47", "go");
+    assertThat(terms("{\"type\":\"arabic\",\"stop_words\":[\"كتاب\"]}", "الكتاب قمر"))
+        .containsExactly("قمر");
+    assertThat(filtered("{\"type\":\"stop\",\"stop_words\":[\"_arabic_\",\"_thai_\"]}", "في x และ"))
+        .containsExactly("x");
+  }
+
+  @Test
+  void analyzesThai() {
+    assertThat(terms("{\"tokenizer\":\"thai\"}", "สวัสดี! ทดสอบ, ระบบ Milvus ๑๒๓"))
+        .containsExactly("สวัสดี", "ทดสอบ", "ระบบ", "Milvus", "๑๒๓");
+    assertThat(Analyzers.of("{\"type\":\"thai\"}").tokens("แมวและปลา Go ๕๙"))
+        .containsExactly(
+            new Token("แมว", 0, 3, 0, 3),
+            new Token("ปลา", 6, 9, 6, 3),
+            new Token("go", 10, 12, 10, 2),
+            new Token("59", 13, 15, 13, 2));
+  }
+
+  @Test
+  void foldsOnlyDecimalDigits() {
+    assertThat(filtered("\"decimaldigit\"", "a٤۷ ๕９𝟗 ²Ⅳ")).containsExactly("a47", "599", "²Ⅳ");
+  }
+
+  @Test
+  void regexFilterExcludesWithLookahead() {
+    assertThat(filtered("{\"type\":\"regex\",\"expr\":\"^(?!tmp)\"}", "moved tmp41 atmp"))
+        .containsExactly("moved", "atmp");
+  }
+
+  @Test
   void countsOffsetsInBytesAndPositionsInWords() {
     assertThat(Analyzers.of("").tokensWithByteOffsets("é 𠮷x, b"))
         .containsExactly(
