@@ -17,6 +17,9 @@ public final class IndexParamKeys {
   /// The type as which the values at [#JSON_PATH] are indexed.
   public static final String JSON_CAST_TYPE = "json_cast_type";
 
+  /// The conversion of the values at [#JSON_PATH]. Validation admits only `STRING_TO_DOUBLE`.
+  public static final String JSON_CAST_FUNCTION = "json_cast_function";
+
   /// Milvus's offset cache switch. Only valid on `BITMAP` indexes.
   public static final String OFFSET_CACHE = "indexoffsetcache.enabled";
 

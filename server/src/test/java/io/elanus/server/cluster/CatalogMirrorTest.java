@@ -79,7 +79,14 @@ class CatalogMirrorTest {
             new CollectionMeta.Options(ConsistencyLevel.BOUNDED, Map.of()),
             HybridTs.ZERO,
             HybridTs.ZERO);
-    return new CollectionView(meta, List.of(), Map.of(), denial, fence, /* awaitsRestore= */ false);
+    return new CollectionView(
+        meta,
+        List.of(),
+        Map.of(),
+        denial,
+        fence,
+        /* awaitsRestore= */ false,
+        /* castPaths= */ List.of());
   }
 
   private void fill(Duration duration) {

@@ -104,6 +104,40 @@ class FilterMeaningIT {
   }
 
   @Test
+  void castFunctionAppliesToAllRowsWhileItsIndexExists() {
+    collection = "casts";
+    post(
+        "collections/create",
+        "'dimension':2,'vectorFieldName':'v','metricType':'IP','params':{'consistencyLevel':'Strong'}");
+    String row = "{'id':%d,'v':[%<d,0],'box':{'a/b':%s}}";
+    post(
+        "entities/insert",
+        "'data':[" + row.formatted(1, "'7.5'"),
+        row.formatted(2, "'none'") + "]");
+    rest.postOk("collections/flush", "{'collectionName':'casts'}");
+    post("entities/insert", "'data':[" + row.formatted(3, "'12 kg'"), row.formatted(4, 9) + "]");
+    String path = "box[\\u0027a/b\\u0027]";
+    String heavy = "'filter':'" + path + " > 5'";
+    String index =
+        "'indexParams':[{'fieldName':'box','indexName':'kg','params':{'index_type':'AUTOINDEX',"
+            + "'json_path':'"
+            + path
+            + "','json_cast_type':'double','json_cast_function':'STRING_TO_DOUBLE'}}]";
+    assertThat(ids("entities/query", heavy)).containsExactly(4);
+
+    post("indexes/create", index);
+    assertThat(ids("entities/query", heavy)).containsExactly(1, 3, 4);
+    assertThat(ids("entities/search", VECTOR, heavy)).containsExactly(4, 3, 1);
+
+    post("indexes/drop", "'indexName':'kg'");
+    assertThat(ids("entities/query", heavy)).containsExactly(4);
+
+    post("indexes/create", index);
+    post("entities/delete", "'filter':'" + path + " in {kg}','exprParams':{'kg':[7.5,12]}");
+    assertThat(ids("entities/query", "'filter':'id > 0'")).containsExactly(2, 4);
+  }
+
+  @Test
   void requestOptionsApplyToEveryFilter() {
     create("options", /* hasPartitionKey= */ false);
     insertThreeRows();

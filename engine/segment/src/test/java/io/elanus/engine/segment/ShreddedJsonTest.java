@@ -178,6 +178,28 @@ class ShreddedJsonTest {
   }
 
   @Test
+  void castsShreddedStrings() {
+    // The longer strings are truncated in the subcolumn.
+    ColumnBatch batch =
+        batch(
+            0,
+            3000,
+            row ->
+                List.of("{\"a\":\"%d\"}", "{\"a\":%d}", "{\"a\":\"%0300d kg\"}", "{\"a\":\"x%d\"}")
+                    .get(row % 4)
+                    .formatted(row));
+    SealedSegment segment = seal(batch);
+    segment.attachTerms(file(batch));
+
+    assertThat(select(segment, "string_to_double(7 < meta['a'] < 13)"))
+        .containsExactly(8, 9, 10, 12);
+    assertThat(select(segment, "string_to_double(meta['a'] in [4, 6, 7, 'x11'])"))
+        .containsExactly(4, 6, 11);
+    assertThat(select(segment, "string_to_double(meta['a'] != 8)")).hasSize(2999).doesNotContain(8);
+    segment.release();
+  }
+
+  @Test
   void readsAnAttachedFileInsteadOfTheDocuments() {
     SealedSegment segment = seal(batch(0, 5000, row -> "{\"a\":" + row + "}"));
 

@@ -6,6 +6,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.schema.CastPath;
 import io.elanus.base.time.HybridTs;
 import io.elanus.wire.meta.AliasMeta;
 import io.elanus.wire.meta.CollectionMeta;
@@ -216,15 +217,18 @@ public interface CatalogService {
   /// @param awaitsRestore whether writes must wait for a restore, because they would neither see
   ///   nor replace its rows, or because its failure drops the collection; its end invalidates no
   ///   cache
+  /// @param castPaths the paths whose indexes have a cast function
   record CollectionView(
       CollectionMeta meta,
       List<String> aliases,
       Map<String, String> databaseQuotas,
       @Nullable String writeDenial,
       @Nullable String fence,
-      boolean awaitsRestore) {
+      boolean awaitsRestore,
+      List<CastPath> castPaths) {
     public CollectionView {
       aliases = List.copyOf(aliases);
+      castPaths = List.copyOf(castPaths);
     }
 
     /// Returns this view, or fails like a collection that is still loading if it awaits a restore.

@@ -7,6 +7,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.expr.json.JsonPathReader;
 import io.elanus.engine.expr.json.JsonPredicates;
+import io.elanus.engine.expr.json.StringToDouble;
 import io.elanus.engine.expr.node.ArrayNodes;
 import io.elanus.engine.expr.node.CompareFieldsNode;
 import io.elanus.engine.expr.node.ConditionNode;
@@ -90,28 +91,22 @@ public final class FilterCompiler {
       case Expr.Not(Expr operand) -> not(operand);
       case Expr.Compare e ->
           e.field().isJson()
-              ? json(e.field(), new JsonPredicates.Compare(e.op(), e.value()))
+              ? json(e.field(), numeric(e))
               : ScalarNodes.compare(slot(e.field()), e.field().type(), e.op(), e.value());
       case Expr.CompareFields e -> new CompareFieldsNode(slot(e.left()), e.op(), slot(e.right()));
       case Expr.Arithmetic e ->
           e.field().isJson()
-              ? json(
-                  e.field(),
-                  new JsonPredicates.Arithmetic(e.arith(), e.operand(), e.op(), e.value()))
+              ? json(e.field(), numeric(e))
               : ScalarNodes.arithmetic(slot(e.field()), e);
       case Expr.ArrayLength e ->
           json(e.field(), new JsonPredicates.Length(e.op(), ScalarNodes.longValue(e.value())));
       case Expr.Range e ->
-          e.field().isJson()
-              ? json(
-                  e.field(),
-                  new JsonPredicates.Range(
-                      e.lower(), e.lowerIncluded(), e.upper(), e.upperIncluded()))
-              : ScalarNodes.range(slot(e.field()), e);
+          e.field().isJson() ? json(e.field(), numeric(e)) : ScalarNodes.range(slot(e.field()), e);
       case Expr.In e ->
           e.field().isJson()
-              ? json(e.field(), new JsonPredicates.In(e.values()))
+              ? json(e.field(), numeric(e))
               : ScalarNodes.in(slot(e.field()), e.field().type(), e.values());
+      case Expr.StringToDouble e -> json(e.field(), new StringToDouble(numeric(e.predicate())));
       case Expr.Like e ->
           e.field().isJson()
               ? json(e.field(), new JsonPredicates.Matches(e.pattern(), /* whenNoString= */ false))
@@ -138,6 +133,18 @@ public final class FilterCompiler {
       case Expr.PhraseMatch e ->
           TextMatchNode.phraseMatch(slot(e.field()), e.field().field(), e.query(), e.slop());
       case Expr.RandomSample _ -> throw new IllegalStateException("random_sample must be the root");
+    };
+  }
+
+  private static JsonPredicates.Numeric numeric(Expr.FieldPredicate predicate) {
+    return switch (predicate) {
+      case Expr.Compare e -> new JsonPredicates.Compare(e.op(), e.value());
+      case Expr.Arithmetic e ->
+          new JsonPredicates.Arithmetic(e.arith(), e.operand(), e.op(), e.value());
+      case Expr.Range e ->
+          new JsonPredicates.Range(e.lower(), e.lowerIncluded(), e.upper(), e.upperIncluded());
+      case Expr.In e -> new JsonPredicates.In(e.values());
+      default -> throw new IllegalStateException("not a comparison: " + predicate);
     };
   }
 

@@ -18,9 +18,9 @@ import io.elanus.engine.expr.index.ValueIndexBuilder;
 import io.elanus.engine.expr.index.ValueIndexBuilder.KeySink;
 import io.elanus.engine.expr.index.ValueIndexBuilder.KeySource;
 import io.elanus.engine.expr.json.JsonIndexKeys;
+import io.elanus.engine.expr.json.JsonPathReader;
 import io.elanus.engine.expr.json.JsonScalarExtractor;
 import io.elanus.engine.expr.tree.FieldRef;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -42,7 +42,9 @@ public final class ScalarIndexBuilder {
     int rows = column.rows();
     boolean isJson = field.type() == DataType.JSON;
     List<String> path =
-        isJson ? parseJsonPointer(params.getOrDefault(IndexParamKeys.JSON_PATH, "")) : List.of();
+        isJson
+            ? JsonPathReader.parsePointer(params.getOrDefault(IndexParamKeys.JSON_PATH, ""))
+            : List.of();
     if (IndexParamKeys.indexType(params).equalsIgnoreCase("NGRAM")) {
       int gramLength =
           NGrams.gramLength(intParam(params, "min_gram"), intParam(params, "max_gram"));
@@ -60,7 +62,10 @@ public final class ScalarIndexBuilder {
         ? ofJson(
             column,
             path,
-            typesOf(params.getOrDefault(IndexParamKeys.JSON_CAST_TYPE, "")),
+            typesOf(params.getOrDefault(IndexParamKeys.JSON_CAST_TYPE, ""))
+                | (params.containsKey(IndexParamKeys.JSON_CAST_FUNCTION)
+                    ? JsonIndexKeys.CAST_TEXT
+                    : 0),
             workspace)
         : ofValues(field, column, workspace);
   }
@@ -110,15 +115,6 @@ public final class ScalarIndexBuilder {
 
   private static int intParam(Map<String, String> params, String name) {
     return Integer.parseInt(params.getOrDefault(name, "1"));
-  }
-
-  /// Splits a JSON Pointer (RFC 6901) into unescaped path steps.
-  private static List<String> parseJsonPointer(String pointer) {
-    return pointer.isEmpty()
-        ? List.of()
-        : Arrays.stream(pointer.substring(1).split("/", -1))
-            .map(step -> step.replace("~1", "/").replace("~0", "~"))
-            .toList();
   }
 
   /// Maps `json_cast_type` to the type flags of [JsonIndexKeys]. Multiplying by `ELEMENT` shifts a

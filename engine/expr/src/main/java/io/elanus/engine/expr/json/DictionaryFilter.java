@@ -72,6 +72,11 @@ final class DictionaryFilter {
             REAL,
             value -> arithmetic.testReal(Double.longBitsToDouble(Subcolumn.flipNegative(value))));
       }
+      case StringToDouble cast -> {
+        byte[] plain = evaluate(cast.predicate, values, wantedRows);
+        System.arraycopy(plain, 0, filter.results, 0, plain.length);
+        filter.castStrings(cast);
+      }
       default -> Arrays.fill(filter.results, UNDECIDED);
     }
     return filter.results;
@@ -190,6 +195,19 @@ final class DictionaryFilter {
         results[code] = RowResults.of(set.contains(new String(values.text(), 0, length, UTF_8)));
       } else if (set.hasStringWithHash(values.hashOfTruncated(code))) {
         results[code] = UNDECIDED;
+      }
+    }
+  }
+
+  private void castStrings(StringToDouble cast) {
+    fill(STRING, UNDECIDED);
+    if (values.end(STRING) - values.start(STRING) > maxEntries) {
+      return;
+    }
+    for (int code = values.start(STRING); code < values.end(STRING); code++) {
+      int length = values.loadString(code);
+      if (length < values.stringLimit()) {
+        results[code] = RowResults.of(cast.test(new String(values.text(), 0, length, UTF_8)));
       }
     }
   }

@@ -116,7 +116,7 @@ final class JsonEquality {
     }
 
     /// Returns a map key that is equal for numerically equal integers and doubles.
-    private static Object key(Value value) {
+    static Object key(Value value) {
       return switch (value) {
         case Value.Bool(boolean v) -> v;
         case Value.Int(long v) -> v;

@@ -40,6 +40,10 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
   /// All type flags.
   public static final int ALL_AT_PATH = ALL & ~NESTED;
 
+  /// The type flag of the numbers that [StringToDouble] reads from strings, which [#ALL] lacks.
+  /// They have keys of their own, so that the index also serves filters without the cast.
+  public static final int CAST_TEXT = 128;
+
   /// Set in the type byte to distinguish it from the first length byte of a path step.
   private static final int TYPE_MARK = 0x80;
 
@@ -113,6 +117,11 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
       put(NUMBER * typeMultiplier, SortableKeys.ofReal(number), length);
     } else if (token == JsonToken.VALUE_STRING && (types & TEXT * typeMultiplier) != 0) {
       put(TEXT * typeMultiplier, textKey(parser.getString()), length);
+    } else if (token == JsonToken.VALUE_STRING && (types & CAST_TEXT * typeMultiplier) != 0) {
+      Value number = StringToDouble.parse(parser.getString());
+      if (number != null) {
+        put(CAST_TEXT, SortableKeys.ofReal(number.asDouble()), length);
+      }
     }
   }
 

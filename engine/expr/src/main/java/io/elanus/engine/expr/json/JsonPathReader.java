@@ -3,6 +3,7 @@ package io.elanus.engine.expr.json;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.Renewed;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -76,6 +77,15 @@ public final class JsonPathReader {
               ErrorCode.DATA_INTEGRITY, "stored JSON can't be parsed: " + e.getOriginalMessage())
           .causedBy(e);
     }
+  }
+
+  /// Splits a JSON Pointer (RFC 6901) into unescaped path steps.
+  public static List<String> parsePointer(String pointer) {
+    return pointer.isEmpty()
+        ? List.of()
+        : Arrays.stream(pointer.substring(1).split("/", -1))
+            .map(step -> step.replace("~1", "/").replace("~0", "~"))
+            .toList();
   }
 
   /// Advances to the value at `path` and returns its first token, or null if it does not exist.

@@ -36,8 +36,14 @@ public final class JsonPredicates {
     }
   }
 
+  /// A predicate whose constants can be numbers.
+  public interface Numeric extends JsonPathReader.ValuePredicate {
+    /// Tests a number that [StringToDouble] has read. At least one constant must be a number.
+    boolean testNumber(Value number);
+  }
+
   /// Evaluates `value op constant`. Arrays support only `==` and `!=`.
-  public static final class Compare extends WithDefault {
+  public static final class Compare extends WithDefault implements Numeric {
     final CompareOp op;
     final Value constant;
 
@@ -75,6 +81,13 @@ public final class JsonPredicates {
             };
       };
     }
+
+    @Override
+    public boolean testNumber(Value number) {
+      return number instanceof Value.Int(long x)
+          ? holds(x, op, constant)
+          : holds(number.asDouble(), op, constant);
+    }
   }
 
   static boolean isBool(JsonToken token) {
@@ -92,20 +105,25 @@ public final class JsonPredicates {
 
   /// Compares the parser's current number with `constant` by numeric value.
   static boolean holds(JsonParser parser, JsonToken token, CompareOp op, Value constant) {
-    if (isLong(parser, token)) {
-      long x = parser.getLongValue();
-      return constant instanceof Value.Int(long expected)
-          ? op.holds(Long.compare(x, expected))
-          : NumericOps.holds(op, x, constant.asDouble());
-    }
-    double x = parser.getDoubleValue();
+    return isLong(parser, token)
+        ? holds(parser.getLongValue(), op, constant)
+        : holds(parser.getDoubleValue(), op, constant);
+  }
+
+  private static boolean holds(long x, CompareOp op, Value constant) {
+    return constant instanceof Value.Int(long expected)
+        ? op.holds(Long.compare(x, expected))
+        : NumericOps.holds(op, x, constant.asDouble());
+  }
+
+  private static boolean holds(double x, CompareOp op, Value constant) {
     return constant instanceof Value.Int(long expected)
         ? NumericOps.holds(op.swapped(), expected, x)
         : NumericOps.holds(op, x, constant.asDouble());
   }
 
   /// Evaluates `low < value < high`, with each bound inclusive or exclusive.
-  public static final class Range extends WithDefault {
+  public static final class Range extends WithDefault implements Numeric {
     final Compare lower;
     final Compare upper;
 
@@ -128,6 +146,11 @@ public final class JsonPredicates {
     public boolean test(JsonParser parser, JsonToken token) {
       return lower.test(parser, token) && upper.test(parser, token);
     }
+
+    @Override
+    public boolean testNumber(Value number) {
+      return lower.testNumber(number) && upper.testNumber(number);
+    }
   }
 
   /// Returns one range per constant, or null if any constant is an array or NaN.
@@ -144,7 +167,7 @@ public final class JsonPredicates {
   }
 
   /// Evaluates `value in [...]`. The constants may have different types.
-  public static final class In extends WithDefault {
+  public static final class In extends WithDefault implements Numeric {
     final List<Value> values;
     final JsonEquality.ConstantSet set;
 
@@ -162,6 +185,11 @@ public final class JsonPredicates {
     @Override
     public boolean test(JsonParser parser, JsonToken token) {
       return set.find(parser, token) >= 0;
+    }
+
+    @Override
+    public boolean testNumber(Value number) {
+      return set.contains(JsonEquality.ConstantSet.key(number));
     }
   }
 
@@ -341,7 +369,7 @@ public final class JsonPredicates {
   }
 
   /// Evaluates `(x arith operand) op value`, in integer arithmetic if all three are integers.
-  public static final class Arithmetic extends WithDefault {
+  public static final class Arithmetic extends WithDefault implements Numeric {
     private final ArithOp arith;
     private final Value operand;
     private final CompareOp op;
@@ -363,6 +391,11 @@ public final class JsonPredicates {
       return isLong(parser, token)
           ? testInteger(parser.getLongValue())
           : testReal(parser.getDoubleValue());
+    }
+
+    @Override
+    public boolean testNumber(Value number) {
+      return testReal(number.asDouble());
     }
 
     boolean testInteger(long x) {

@@ -391,6 +391,12 @@ final class FunctionParser {
         return new Operand.Condition(new Expr.Like(field, LikePattern.startingWith(prefix)));
       }
     }
+    if (function.equals(Expr.StringToDouble.FUNCTION)
+        && arguments.size() == 1
+        && arguments.getFirst() instanceof Operand.Condition(Expr.FieldPredicate predicate)
+        && Expr.StringToDouble.appliesTo(predicate)) {
+      return new Operand.Condition(new Expr.StringToDouble(predicate));
+    }
     String types = arguments.stream().map(FunctionParser::signatureType).collect(joining(", "));
     throw ParseFailure.planError("function " + function + "(" + types + ") not found.");
   }

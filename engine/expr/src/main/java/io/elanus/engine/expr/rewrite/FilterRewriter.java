@@ -36,12 +36,18 @@ public final class FilterRewriter {
     TEXT_MATCH
   }
 
-  private record Group(FieldId field, List<String> path, Kind kind, boolean negated) {}
+  private record Group(
+      FieldId field, List<String> path, Kind kind, boolean negated, boolean casts) {}
 
-  /// An operand of a chain that is equivalent to `predicate`, or to its negation if `negated`.
-  private record Term(FieldRef field, Kind kind, boolean negated, Expr predicate) {
+  /// An operand of a chain that is equivalent to `predicate`, or to its negation if `negated`. If
+  /// `casts`, the predicate is the operand of an [Expr.StringToDouble].
+  private record Term(FieldRef field, Kind kind, boolean negated, Expr predicate, boolean casts) {
+    Term(FieldRef field, Kind kind, boolean negated, Expr predicate) {
+      this(field, kind, negated, predicate, /* casts= */ false);
+    }
+
     Group group() {
-      return new Group(field.id(), field.path(), kind, negated);
+      return new Group(field.id(), field.path(), kind, negated, casts);
     }
   }
 
@@ -114,6 +120,12 @@ public final class FilterRewriter {
     return switch (expr) {
       case Expr.Not(Expr operand) -> term(operand, isAnd, !negated);
       case Expr.ArrayPredicate(Expr inner) -> term(inner, isAnd, negated);
+      case Expr.StringToDouble e -> {
+        Term plain = term(e.predicate(), isAnd, negated);
+        yield plain == null
+            ? null
+            : new Term(plain.field, plain.kind, plain.negated, plain.predicate, /* casts= */ true);
+      }
       case Expr.Compare e when e.field().isArray() && e.field().path().isEmpty() -> null;
       case Expr.Compare e when e.op() == CompareOp.EQ ->
           term(new Expr.In(e.field(), List.of(e.value())), isAnd, negated);
@@ -165,7 +177,11 @@ public final class FilterRewriter {
                   : List.of(Interval.intersection(field, predicates));
           case TEXT_MATCH -> textMatches(field, predicates);
         };
-    return merged.stream().map(e -> negate(wrapIfArray(field, e), first.negated)).toList();
+    return merged.stream()
+        .map(e ->
+            first.casts ? new Expr.StringToDouble((Expr.FieldPredicate) e) : wrapIfArray(field, e))
+        .map(e -> negate(e, first.negated))
+        .toList();
   }
 
   private static Expr wrapIfArray(FieldRef field, Expr expr) {

@@ -1,4 +1,5 @@
-/// Rewrites filters into equivalent ones that are cheaper to evaluate.
+/// Rewrites filters into equivalent ones that are cheaper to evaluate, and applies the cast
+/// functions of indexes to them.
 @NullMarked
 package io.elanus.engine.expr.rewrite;
 

@@ -80,6 +80,30 @@ public sealed interface Expr {
     }
   }
 
+  /// `string_to_double(predicate)`: a comparison of a JSON value with numbers, in which a string
+  /// counts as the number that it starts with.
+  record StringToDouble(FieldPredicate predicate) implements FieldPredicate {
+    /// The name of the function in a filter.
+    public static final String FUNCTION = "string_to_double";
+
+    /// Returns whether `predicate` is such a comparison.
+    public static boolean appliesTo(FieldPredicate predicate) {
+      return predicate.field().isJson()
+          && switch (predicate) {
+            case Compare e -> e.value().isNumber();
+            case Range e -> e.lower().isNumber();
+            case In e -> e.values().stream().anyMatch(Value::isNumber);
+            case Arithmetic _ -> true;
+            default -> false;
+          };
+    }
+
+    @Override
+    public FieldRef field() {
+      return predicate.field();
+    }
+  }
+
   /// Marks a predicate as applying to an ARRAY column rather than a scalar or JSON column.
   record ArrayPredicate(Expr predicate) implements Expr {}
 

@@ -70,6 +70,7 @@ public final class FilterFormatter {
               .raw(", ")
               .value(e.mode() == ContainsMode.ONE ? e.values().get(0) : Value.of(e.values()))
               .raw(")");
+      case Expr.StringToDouble e -> raw(Expr.StringToDouble.FUNCTION).parenthesized(e.predicate());
       case Expr.ArrayPredicate(Expr inner) -> write(inner);
       case Expr.Match e -> match(e);
       case Expr.TextMatch e ->

@@ -121,6 +121,8 @@ public final class NaiveEvaluator {
                       e.op(),
                       object(e.value())));
       case Expr.Arithmetic e -> leaf(e.field(), row, v -> arithmetic(e, v));
+      case Expr.StringToDouble _ ->
+          throw new AssertionError("JsonCastTest compares casts with stored numbers instead");
       case Expr.ArrayPredicate(Expr inner) -> eval(inner, row);
       case Expr.Match e -> match(e, row);
       default -> throw new IllegalArgumentException(expr.toString());

@@ -45,6 +45,7 @@ public final class CanonicalFormatter {
       case Expr.IsNull e -> open(e.negated() ? "present" : "null").field(e.field()).close();
       case Expr.Exists e -> open("exists").field(e.field()).close();
       case Expr.Contains e -> open(e.mode().function()).field(e.field()).values(e.values()).close();
+      case Expr.StringToDouble e -> nested("string_to_double", List.of(e.predicate()));
       case Expr.ArrayPredicate(Expr inner) -> nested("array", List.of(inner));
       case Expr.Match e ->
           nested(e.mode().function() + " " + e.threshold(), List.of(e.predicate()));

@@ -3,6 +3,8 @@ package io.elanus.role.coord.ddl;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.schema.CastPath;
+import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
@@ -218,8 +220,14 @@ final class CatalogServiceImpl implements CatalogService {
         runner.budget().segmentDenial(meta.id()),
         fence.get(),
         importCoord.mayBeDropped(meta.id())
-            || (importCoord.lacksRestoredRows(meta.id())
-                && WritePolicy.of(meta).spansPartitions()));
+            || (importCoord.lacksRestoredRows(meta.id()) && WritePolicy.of(meta).spansPartitions()),
+        catalog.indexes(meta.id()).stream()
+            .filter(index -> index.buildParams().containsKey(IndexParamKeys.JSON_CAST_FUNCTION))
+            .map(index ->
+                new CastPath(
+                    index.fieldId(),
+                    index.buildParams().getOrDefault(IndexParamKeys.JSON_PATH, "")))
+            .toList());
   }
 
   @Override

@@ -47,7 +47,7 @@ public final class CachedCollection {
     this.partitionKey = RowPartitioner.partitionKey(schema);
     this.hashedPartitions = partitionKey == null ? List.of() : meta().hashedPartitions();
     this.partitioner = new RowPartitioner(view.meta());
-    this.filters = new FilterPlanCache(schema, view.meta().zone(), cache);
+    this.filters = new FilterPlanCache(schema, view.castPaths(), view.meta().zone(), cache);
     this.functions = new TextFunctions(schema);
     this.readsFiles = schema.fields().stream().anyMatch(field -> !field.files().isEmpty());
   }

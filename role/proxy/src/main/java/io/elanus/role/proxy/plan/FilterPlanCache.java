@@ -1,26 +1,30 @@
 package io.elanus.role.proxy.plan;
 
 import io.elanus.base.memory.SharedCache;
+import io.elanus.base.schema.CastPath;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.parse.FilterExpressions;
 import io.elanus.engine.expr.parse.FilterSizeEstimator;
+import io.elanus.engine.expr.rewrite.JsonCasts;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.FilterFormatter;
 import io.elanus.engine.expr.tree.Value;
 import io.elanus.role.proxy.api.TemplateArgument;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.List;
 import java.util.Map;
 
-/// Parses filters against one version of a schema and caches the short ones. Other versions do not
-/// see its plans.
+/// Parses filters against one version of a schema and its casts, and caches the short ones. Other
+/// versions do not see its plans.
 ///
 /// Thread-safe.
 public final class FilterPlanCache {
   private static final int MAX_FILTER_CHARS = 4096;
 
   private final CollectionSchema schema;
+  private final JsonCasts casts;
   private final ZoneId zone;
 
   private final SharedCache plans;
@@ -32,12 +36,15 @@ public final class FilterPlanCache {
       implements SharedCache.Key<FilterPlan> {}
 
   /// Creates a cache that interprets timestamp literals without an offset in `zone`.
-  public FilterPlanCache(CollectionSchema schema, ZoneId zone, SharedCache plans) {
-    this(schema, zone, plans, new Object());
+  public FilterPlanCache(
+      CollectionSchema schema, List<CastPath> casts, ZoneId zone, SharedCache plans) {
+    this(schema, new JsonCasts(casts), zone, plans, new Object());
   }
 
-  private FilterPlanCache(CollectionSchema schema, ZoneId zone, SharedCache plans, Object version) {
+  private FilterPlanCache(
+      CollectionSchema schema, JsonCasts casts, ZoneId zone, SharedCache plans, Object version) {
     this.schema = schema;
+    this.casts = casts;
     this.zone = zone.normalized(); // ZoneId.of("UTC") does not equal ZoneOffset.UTC.
     this.plans = plans;
     this.version = version;
@@ -47,7 +54,7 @@ public final class FilterPlanCache {
   public FilterPlanCache withZone(ZoneId other) {
     return other.normalized().equals(zone)
         ? this
-        : new FilterPlanCache(schema, other, plans, version);
+        : new FilterPlanCache(schema, casts, other, plans, version);
   }
 
   /// Returns the plan for a search or query. Throws PARAMETER_INVALID for an invalid filter.
@@ -74,10 +81,12 @@ public final class FilterPlanCache {
     return FilterExpressions.parse(filter, schema, values, zone, FilterExpressions.QUERY_PREFIX);
   }
 
-  /// Shards interpret timestamps without an offset as UTC, so for any other zone the expression is
-  /// regenerated from its tree.
-  private FilterPlan plan(Expr expr, String text) {
-    return new FilterPlan(expr, zone.equals(ZoneOffset.UTC) ? text : FilterFormatter.of(expr));
+  /// Shards interpret timestamps without an offset as UTC and apply no cast of their own, so for
+  /// any other zone or a cast the expression is regenerated from its tree.
+  private FilterPlan plan(Expr parsed, String text) {
+    Expr expr = casts.applyTo(parsed);
+    boolean isSelfContained = zone.equals(ZoneOffset.UTC) && expr.equals(parsed);
+    return new FilterPlan(expr, isSelfContained ? text : FilterFormatter.of(expr));
   }
 
   /// Returns the plan for a delete. Throws PARAMETER_INVALID for an invalid, empty or always-true

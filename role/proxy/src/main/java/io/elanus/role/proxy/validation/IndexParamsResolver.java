@@ -33,8 +33,8 @@ import tools.jackson.databind.node.ObjectNode;
 
 /// Validates the parameters of a new index, resolves AUTOINDEX and fills in defaults.
 ///
-/// The parameters of each vector [IndexType] are checked by the index engine. Scalar indexes never
-/// change a result, and their types differ here only in the fields that they accept.
+/// The parameters of each vector [IndexType] are checked by the index engine. The types of scalar
+/// indexes differ here only in the fields that they accept.
 public final class IndexParamsResolver {
   private static final String PARAMS = "params";
 
@@ -93,7 +93,7 @@ public final class IndexParamsResolver {
         field.type().isVector()
             ? resolveVectorIndex(field, params)
             : resolveScalarIndex(field, params);
-    rejectCastFunction(params);
+    checkCastFunction(field, params);
     Map<String, String> userParams = resolved.userParams();
     if (inner == null || AUTOINDEX.equals(userParams.get(IndexParamKeys.INDEX_TYPE))) {
       return resolved;
@@ -170,6 +170,7 @@ public final class IndexParamsResolver {
   ///
   /// @throws DbException PARAMETER_INVALID or PARAMETER_MISSING
   public static void checkStored(FieldSchema field, Map<String, String> build) {
+    checkCastFunction(field, build);
     if (field.type().isVector()) {
       String metric = build.getOrDefault(IndexParamKeys.METRIC_TYPE, "");
       checkMetric(field, metric);
@@ -452,17 +453,24 @@ public final class IndexParamsResolver {
     }
   }
 
-  /// In Milvus, the cast applies only once a row is indexed, so a filter changes its meaning.
-  private static void rejectCastFunction(Map<String, String> params) {
-    String function = params.get("json_cast_function");
-    if (function != null) {
-      String cast = params.get(IndexParamKeys.JSON_CAST_TYPE);
+  /// Accepts `STRING_TO_DOUBLE` for the DOUBLE values of a JSON field.
+  private static void checkCastFunction(FieldSchema field, Map<String, String> params) {
+    String function = params.get(IndexParamKeys.JSON_CAST_FUNCTION);
+    if (function == null) {
+      return;
+    }
+    String rejection = "json_cast_function " + function + " is not supported";
+    String cast =
+        params.getOrDefault(IndexParamKeys.JSON_CAST_TYPE, "").strip().toUpperCase(Locale.ROOT);
+    if (!function.strip().equalsIgnoreCase("STRING_TO_DOUBLE")) {
+      throw DbException.invalid(rejection + ", expected STRING_TO_DOUBLE");
+    }
+    if (field.type() != DataType.JSON) {
       throw DbException.invalid(
-          "json_cast_function "
-              + function
-              + " is not supported"
-              + (cast == null ? "" : " for json_cast_type " + cast.strip().toUpperCase(Locale.ROOT))
-              + ": an index does not change which rows match a filter; store the values as numbers");
+          rejection + " for field " + field.name() + ", expected a JSON field");
+    }
+    if (!cast.equals("DOUBLE")) {
+      throw DbException.invalid(rejection + " for json_cast_type " + cast + ", expected DOUBLE");
     }
   }
 }

@@ -47,7 +47,8 @@ class CollectionCacheTest {
         Map.of(),
         /* writeDenial= */ null,
         /* fence= */ null,
-        /* awaitsRestore= */ false);
+        /* awaitsRestore= */ false,
+        /* castPaths= */ List.of());
   }
 
   @Test

@@ -162,7 +162,8 @@ final class AuthorizationTest {
                   Map.of(),
                   /* writeDenial= */ null,
                   /* fence= */ null,
-                  /* awaitsRestore= */ false));
+                  /* awaitsRestore= */ false,
+                  /* castPaths= */ List.of()));
     }
 
     @Override

@@ -494,7 +494,8 @@ public final class FakeCluster {
               PropertyKeys.databaseQuotas(databaseProperties),
               writeDenial,
               /* fence= */ null,
-              /* awaitsRestore= */ false));
+              /* awaitsRestore= */ false,
+              /* castPaths= */ List.of()));
     }
 
     @Override

@@ -46,7 +46,8 @@ class FilterPlanCacheTest {
   @Test
   void cachesParsedFilters() {
     FilterPlanCache plans =
-        new FilterPlanCache(schema(/* dynamic= */ false), ZoneOffset.UTC, cache);
+        new FilterPlanCache(
+            schema(/* dynamic= */ false), /* casts= */ List.of(), ZoneOffset.UTC, cache);
 
     assertThat(plans.forQuery("id > 3", Map.of())).isSameAs(plans.forQuery("id > 3", Map.of()));
     assertThat(plans.forQuery("  ", Map.of()).text()).isEmpty();
@@ -56,7 +57,8 @@ class FilterPlanCacheTest {
   @Test
   void keepsFilterTextInUtc() {
     FilterPlanCache plans =
-        new FilterPlanCache(schema(/* dynamic= */ false), ZoneId.of("UTC"), cache);
+        new FilterPlanCache(
+            schema(/* dynamic= */ false), /* casts= */ List.of(), ZoneId.of("UTC"), cache);
 
     assertThat(plans.forQuery("id  >  3", Map.of()).text()).isEqualTo("id  >  3");
     assertThat(plans.withZone(ZoneOffset.UTC)).isSameAs(plans);
@@ -65,7 +67,8 @@ class FilterPlanCacheTest {
   @Test
   void writesTemplateValuesIntoTheText() {
     FilterPlanCache plans =
-        new FilterPlanCache(schema(/* dynamic= */ false), ZoneOffset.UTC, cache);
+        new FilterPlanCache(
+            schema(/* dynamic= */ false), /* casts= */ List.of(), ZoneOffset.UTC, cache);
     TemplateArgument needsEscaping = new TemplateArgument.Text("a\"b\\{x}\n");
     TemplateArgument list =
         new TemplateArgument.ListOf(
@@ -83,7 +86,8 @@ class FilterPlanCacheTest {
   @Test
   void rejectsInvalidFiltersWithMilvusMessages() {
     FilterPlanCache plans =
-        new FilterPlanCache(schema(/* dynamic= */ false), ZoneOffset.UTC, cache);
+        new FilterPlanCache(
+            schema(/* dynamic= */ false), /* casts= */ List.of(), ZoneOffset.UTC, cache);
 
     assertThatThrownBy(() -> plans.forQuery("nope > 1", Map.of()))
         .hasMessageStartingWith("failed to create query plan: ")
@@ -95,7 +99,8 @@ class FilterPlanCacheTest {
   @Test
   void selectsByKeys() {
     FilterPlanCache plans =
-        new FilterPlanCache(schema(/* dynamic= */ false), ZoneOffset.UTC, cache);
+        new FilterPlanCache(
+            schema(/* dynamic= */ false), /* casts= */ List.of(), ZoneOffset.UTC, cache);
     FieldSchema text = FieldSchema.of(100, "k", DataType.VARCHAR);
 
     assertThat(
@@ -111,7 +116,8 @@ class FilterPlanCacheTest {
   @Test
   void extractsPartitionKeyValues() {
     FilterPlanCache plans =
-        new FilterPlanCache(schema(/* dynamic= */ false), ZoneOffset.UTC, cache);
+        new FilterPlanCache(
+            schema(/* dynamic= */ false), /* casts= */ List.of(), ZoneOffset.UTC, cache);
     FieldSchema text = Objects.requireNonNull(schema(/* dynamic= */ false).field("t"));
 
     assertThat(keyValues(plans, "t == \"a\" and id > 3", text)).isEqualTo(PrimaryKeys.of("a"));

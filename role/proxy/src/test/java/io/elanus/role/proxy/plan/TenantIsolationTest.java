@@ -29,6 +29,7 @@ class TenantIsolationTest {
                   FieldSchema.of(100, "id", DataType.INT64)
                       .withFlags(FieldSchema.Flags.PRIMARY_KEY),
                   TENANT)),
+          /* casts= */ List.of(),
           ZoneOffset.UTC,
           new SharedCache(0));
 

@@ -108,7 +108,8 @@ class QuotaManagerTest {
                             PropertyKeys.databaseQuotas(databaseProperties),
                             /* writeDenial= */ null,
                             /* fence= */ null,
-                            /* awaitsRestore= */ false)),
+                            /* awaitsRestore= */ false,
+                            /* castPaths= */ List.of())),
             () -> CompletableFuture.completedFuture("done"))
         .join();
   }

@@ -321,12 +321,19 @@ class IndexParamsResolverTest {
             "json_cast_function", "STRING_TO_DOUBLE"),
         "is not supported for json_cast_type VARCHAR");
     for (String type : new String[] {"INVERTED", "STL_SORT", "AUTOINDEX"}) {
-      for (String function : new String[] {"STRING_TO_DOUBLE", "UNKNOWN"}) {
-        assertInvalid(
-            JSON,
-            Map.of("index_type", type, "json_cast_type", "DOUBLE", "json_cast_function", function),
-            "json_cast_function " + function + " is not supported");
-      }
+      Map<String, String> params =
+          Map.of(
+              "index_type",
+              type,
+              "json_cast_type",
+              "double",
+              "json_cast_function",
+              " string_to_double");
+      assertThat(IndexParamsResolver.resolve(JSON, params).userParams()).isEqualTo(params);
+      assertInvalid(
+          JSON,
+          Map.of("index_type", type, "json_cast_type", "DOUBLE", "json_cast_function", "UNKNOWN"),
+          "json_cast_function UNKNOWN is not supported");
     }
   }
 
