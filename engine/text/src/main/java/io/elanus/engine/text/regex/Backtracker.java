@@ -61,10 +61,9 @@ final class Backtracker {
   /// Searches `term`. The search can be cancelled through the current [WorkScope].
   static Result find(Program program, String term) {
     Backtracker search = new Backtracker(program, term);
+    long visitedBytes = search.visited == null ? 0 : search.visited.size() / Byte.SIZE;
     long workingBytes =
-        term.length() <= SHORT_TEXT_CHARS
-            ? 0
-            : MAX_VISITED_BITS / Byte.SIZE + 2L * Long.BYTES * search.maxEntries;
+        term.length() <= SHORT_TEXT_CHARS ? 0 : visitedBytes + 2L * Long.BYTES * search.maxEntries;
     WorkScope.reserve(workingBytes);
     int end = FAILED;
     for (int start = 0; start <= search.text.length && end == FAILED; start++) {

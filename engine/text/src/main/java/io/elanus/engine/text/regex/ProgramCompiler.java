@@ -148,7 +148,7 @@ final class ProgramCompiler {
     discarded += max == 0 ? size : 0;
     requireSmall(discarded);
     if (max != UNBOUNDED) {
-      for (long left = max - min; left > 0; left--) {
+      for (long left = (long) max - min; left > 0; left--) {
         // The cast loses nothing unless the code is too large anyway.
         all.add(split((int) (left * (size + 1)), isLazy)).add(atom);
       }
