@@ -36,6 +36,7 @@
     <module>adapter/etcd</module>
     <module>adapter/kafka</module>
     <module>adapter/s3</module>
+    <module>adapter/cloud</module>
     <module>engine/segment</module>
     <module>role/coord</module>
     <module>role/streaming</module>
@@ -107,6 +108,15 @@
     <!-- Writes Parquet for `elanus export`; earlier versions only read. -->
     <hardwood.version>1.1.0.Beta3</hardwood.version>
     <awssdk.version>2.59.1</awssdk.version>
+    <azure.blob.version>12.35.0</azure.blob.version>
+    <azure.identity.version>1.18.4</azure.identity.version>
+    <azure.http.version>1.1.4</azure.http.version>
+    <google.storage.version>v1-rev20260524-2.0.0</google.storage.version>
+    <google.client.version>2.9.2</google.client.version>
+    <google.http.version>2.2.0</google.http.version>
+    <google.auth.version>1.57.0</google.auth.version>
+    <!-- The version that jetcd brings. -->
+    <failsafe.version>3.3.2</failsafe.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <!-- The web console's libraries. The files of Preact and umap-js are checked in; see decision 0017. -->
     <preact.version>10.29.8</preact.version>

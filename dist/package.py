@@ -32,8 +32,9 @@ MODULES = """java.base java.compiler java.instrument java.logging java.managemen
     jdk.security.auth jdk.unsupported jdk.zipfs""".split()
 # The parsers of documents need java.desktop, which would not fit into the core wheel, so that extra has a runtime of its own.
 DOCUMENT_MODULES = "java.desktop java.logging java.management java.naming java.sql java.xml.crypto jdk.charsets jdk.unsupported".split()
-# The jars of the optional extras, by their path in the build. The adapters stay in the core, because they declare settings.
+# The jars of the optional extras, by their path in the build. The cluster's adapters stay in the core, because they declare settings.
 EXTRAS = {"cluster": "cluster/(?!elanus-)",
+          "cloud": "cloud/",
           "documents": "documents/",
           "models": r"(onnxruntime|tokenizers|api)-\d",
           "languages": "icu4j|jieba-analysis|language-detector|lucene-analysis-(kuromoji|nori)"}
@@ -95,8 +96,8 @@ def copy_libraries(image, extra):
     for jar in built.rglob("*.jar"):
         path = jar.relative_to(built)
         if extra == next((name for name, jars in EXTRAS.items() if re.match(jars, str(path))), "") and not UNUSED_JARS.match(jar.name):
-            # Encrypted documents need the ciphers that the server omits.
-            repack(jar, image / "lib" / extra / jar.name, NO_SIGNATURE.match if extra == "documents" else is_needed)
+            # Encrypted documents need the ciphers that the server omits, and Google's client the package com.google.api.
+            repack(jar, image / "lib" / extra / jar.name, NO_SIGNATURE.match if extra in ("cloud", "documents") else is_needed)
         elif not extra and jar.name.startswith("icu4j"):  # `elanus import` needs its encoding detector.
             repack(jar, image / f"lib/{jar.stem}-charsets.jar", re.compile("com/ibm/icu/text/Charset|.*LICENSE").match)
 
@@ -177,6 +178,8 @@ def build_wheel(image, extra):
                 "License: Apache-2.0; see NOTICE for the bundled software"]
     if extra:
         metadata += [f"Summary: The {extra} extra of Elanus", f"Requires-Dist: elanus=={WHEEL_VERSION}"]
+        if extra == "cloud":  # They share libraries.
+            metadata.append(f"Requires-Dist: elanus-cluster=={WHEEL_VERSION}")
     else:
         metadata.append("Summary: A vector database for Milvus clients, with its own Java runtime")
         for each in EXTRAS:

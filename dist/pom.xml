@@ -23,6 +23,11 @@
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-adapter-etcd</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-adapter-kafka</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-adapter-s3</artifactId></dependency>
+    <!-- An extra, whose libraries are copied to lib/cloud. -->
+    <dependency>
+      <groupId>io.elanus</groupId><artifactId>elanus-adapter-cloud</artifactId><version>${project.version}</version><scope>provided</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
     <!-- Built first, but not on the class path: it runs in a child process of `elanus import`. -->
     <dependency>
       <groupId>io.elanus</groupId><artifactId>elanus-engine-documents</artifactId><version>${project.version}</version><scope>provided</scope>
@@ -139,6 +144,19 @@
                 <copy todir="${project.build.directory}/elanus/lib/documents" flatten="true">
                   <path path="${parsers}:${io.elanus:elanus-engine-documents:jar}"/>
                 </copy>
+                <loadfile property="clouds" srcFile="${project.basedir}/../adapter/cloud/target/classpath.txt"/>
+                <copy todir="${project.build.directory}/elanus/lib/cloud" flatten="true">
+                  <path path="${clouds}:${io.elanus:elanus-adapter-cloud:jar}"/>
+                </copy>
+                <!-- lib and lib/cluster precede lib/cloud on the class path. -->
+                <delete>
+                  <fileset dir="${project.build.directory}/elanus/lib/cloud">
+                    <or>
+                      <present targetdir="${project.build.directory}/elanus/lib"/>
+                      <present targetdir="${project.build.directory}/elanus/lib/cluster"/>
+                    </or>
+                  </fileset>
+                </delete>
                 <!-- The launcher compares this checksum with the sources to decide whether to rebuild. -->
                 <exec executable="${project.basedir}/../bin/elanus" failonerror="true" output="${project.build.directory}/elanus/lib/.complete">
                   <arg value="source-checksum"/>

@@ -188,6 +188,24 @@ def test_existing_secret_and_web_identity(tmp_path):
     check_pod(pod, objects, {"cluster-secret": "x" * 16, "root-password": "password"}, tmp_path)
 
 
+def test_azure_workload_identity(tmp_path):
+    azure = STORES | SECRETS | {"config.minio.cloudProvider": "azure", "config.minio.useIAM": "true",
+                                "config.minio.address": "core.windows.net"}
+    with pytest.raises(AssertionError, match="set config.minio.accessKeyID"):
+        render(azure)
+    objects = render(azure | {"config.minio.accessKeyID": "account"})
+    pod = pods(objects)["querynode"]
+
+    assert pod["metadata"]["labels"]["azure.workload.identity/use"] == "true"
+    check_pod(pod, objects, objects["Secret"][0]["stringData"], tmp_path)
+
+
+def test_google_service_account_key(tmp_path):
+    objects = render(STORES | SECRETS | {"config.minio.cloudProvider": "gcpnative", "secrets.gcpCredentialJSON": "key-file"})
+
+    check_pod(pods(objects)["querynode"], objects, objects["Secret"][0]["stringData"], tmp_path)
+
+
 @pytest.mark.parametrize("missing", [*STORES, *SECRETS])
 def test_chart_names_a_missing_value(missing):
     with pytest.raises(AssertionError, match=f"set {missing}"):

@@ -92,6 +92,7 @@ def test_the_core_wheel_runs_the_commands_and_names_missing_extras(installed, tm
         (tmp_path / "a.pdf").write_bytes(pdf("Soup"))
         assert "documents extra" in server.run("import", tmp_path / "a.pdf", "--collection", "pdf", status=1).stderr
         assert "cluster extra" in server.run("backup", "--to", "s3://bucket/nightly", status=1).stderr
+        assert "cloud extra" in server.run("backup", "--to", "gs://bucket/nightly", status=1).stderr
         assert "kafka.brokerList" in run("elanus", "settings", env=installed)
         assert server.metric("jvm_memory_used_bytes")
 

@@ -10,7 +10,7 @@ image:
 # `standalone` runs one pod with a persistent volume, and needs no other service.
 profile: roles
 
-# The configuration file of all processes; any setting can be added. A cluster requires the addresses of etcd and S3.
+# The configuration file of all processes; any setting can be added. A cluster requires the addresses of etcd and the object store.
 # The WAL is in Kafka if brokerList is set, and otherwise in the bucket.
 # etcd.rootPath and minio.rootPath default to elanus/NAMESPACE/RELEASE, and msgChannel.chanNamePrefix.cluster to NAMESPACE.RELEASE.
 config:
@@ -19,9 +19,11 @@ config:
   kafka:
     brokerList: ""
   minio:
+    # aws for any S3 service, azure or gcpnative.
+    cloudProvider: aws
     address: ""
     bucketName: elanus
-    # If true, the S3 keys are not needed; see serviceAccount.annotations.
+    # If true, the keys are not needed; see serviceAccount.annotations.
     useIAM: false
   common:
     security:
@@ -35,8 +37,11 @@ secrets:
   clusterSecret: ""
   # Applies only to the first start.
   rootPassword: ""
+  # For Azure, the name and the key of the storage account.
   s3AccessKey: ""
   s3SecretKey: ""
+  # For gcpnative instead of these two, the key file of a service account. Its key in an existing Secret is gcp-credential-json.
+  gcpCredentialJSON: ""
 
 drain:
   # How long a stopping proxy keeps serving, while Kubernetes removes it from the Service.
@@ -115,7 +120,7 @@ networkPolicy:
     - podSelector: {}
 
 serviceAccount:
-  # For example the IAM role of a web identity.
+  # For example eks.amazonaws.com/role-arn, azure.workload.identity/client-id or iam.gke.io/gcp-service-account.
   annotations: {}
 
 podDisruptionBudget:

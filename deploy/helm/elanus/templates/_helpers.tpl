@@ -52,7 +52,10 @@ msgChannel: {chanNamePrefix: {cluster: {{ printf "%s.%s" .Release.Namespace .Rel
 {{- $secrets := dict "ELANUS_COMMON_SECURITY_DEFAULTROOTPASSWORD" "root-password" -}}
 {{- if include "elanus.isCluster" . -}}
 {{- $_ := set $secrets "ELANUS_CLUSTER_SECRET" "cluster-secret" -}}
-{{- if not .Values.config.minio.useIAM -}}
+{{- if .Values.config.minio.useIAM -}}
+{{- else if eq .Values.config.minio.cloudProvider "gcpnative" -}}
+{{- $_ := set $secrets "ELANUS_MINIO_GCPCREDENTIALJSON" "gcp-credential-json" -}}
+{{- else -}}
 {{- $secrets = merge $secrets (dict "ELANUS_MINIO_ACCESSKEYID" "s3-access-key" "ELANUS_MINIO_SECRETACCESSKEY" "s3-secret-key") -}}
 {{- end -}}
 {{- end -}}

@@ -2,6 +2,9 @@
 {{- if include "elanus.isCluster" . -}}
 {{- $_ := required "set config.etcd.endpoints" .Values.config.etcd.endpoints -}}
 {{- $_ := required "set config.minio.address" .Values.config.minio.address -}}
+{{- if and .Values.config.minio.useIAM (eq .Values.config.minio.cloudProvider "azure") -}}
+{{- $_ := required "set config.minio.accessKeyID to the name of the storage account" .Values.config.minio.accessKeyID -}}
+{{- end -}}
 {{- if not $config.kafka.brokerList -}}
 {{- $config = merge (omit $config "kafka") (dict "mq" (dict "type" "object")) -}}
 {{- end -}}

@@ -32,6 +32,9 @@ spec:
       labels:
         {{- include "elanus.labels" $ | nindent 8 }}
         app.kubernetes.io/component: {{ $role }}
+        {{- if and (include "elanus.isCluster" $) $.Values.config.minio.useIAM (eq $.Values.config.minio.cloudProvider "azure") }}
+        azure.workload.identity/use: "true"
+        {{- end }}
       annotations:
         # Settings are read at startup, so a change must replace the pods.
         checksum/config: {{ toYaml $.Values.config | sha256sum }}

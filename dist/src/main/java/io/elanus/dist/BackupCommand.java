@@ -36,8 +36,12 @@ record BackupCommand(boolean isBackup) implements Command {
     Both commands can be resumed, and a backup copies only the files that LOCATION lacks.
     A location belongs to one server, or to the server that was restored from it.
 
-    LOCATION is a directory on this machine, or s3://BUCKET/PREFIX. S3 uses AWS_ENDPOINT_URL,
-    AWS_REGION, AWS_CA_BUNDLE and the AWS default credentials, such as AWS_ACCESS_KEY_ID.
+    LOCATION is a directory on this machine, or one of:
+      s3://BUCKET/PREFIX     Uses AWS_ENDPOINT_URL, AWS_REGION, AWS_CA_BUNDLE and the AWS default
+                             credentials, such as AWS_ACCESS_KEY_ID.
+      az://CONTAINER/PREFIX  Uses AZURE_STORAGE_CONNECTION_STRING, or AZURE_STORAGE_ACCOUNT with
+                             AZURE_STORAGE_KEY or Azure's default credentials.
+      gs://BUCKET/PREFIX     Uses Google's Application Default Credentials.
 
       --keep N               Afterwards deletes all but the latest N backups in LOCATION, except for the
                              last one that has rows of a collection that is now empty.
@@ -72,7 +76,7 @@ record BackupCommand(boolean isBackup) implements Command {
       throw new UsageException("--db and --as require --collection");
     }
     if (location.isEmpty()) {
-      throw new UsageException("expected a directory or s3://BUCKET/PREFIX, got ''");
+      throw BackupLocation.malformed(location);
     }
     if (!invocation.option("keep", "1").matches("[1-9][0-9]{0,8}")) {
       throw new UsageException("--keep must be a positive number");

@@ -4,12 +4,11 @@ import io.elanus.adapter.etcd.EtcdConfig;
 import io.elanus.adapter.etcd.EtcdMetaStore;
 import io.elanus.adapter.kafka.KafkaConfig;
 import io.elanus.adapter.kafka.KafkaWal;
-import io.elanus.adapter.s3.S3Config;
-import io.elanus.adapter.s3.S3ObjectStore;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.random.Rng;
+import io.elanus.dist.store.Buckets;
 import io.elanus.engine.log.WalBackend;
 import io.elanus.engine.log.object.ObjectWal;
 import io.elanus.engine.log.object.ObjectWalConfig;
@@ -19,6 +18,7 @@ import io.elanus.engine.storage.cache.CachedObjectStore;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.engine.storage.remote.BucketConfig;
 import io.elanus.server.storage.PrivateDirectory;
 import io.elanus.server.storage.StorageBackends;
 import io.elanus.server.transport.CertificateMeters;
@@ -28,8 +28,8 @@ import java.security.SecureRandom;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Creates the storage backends of a cluster process from its settings: etcd, the WAL and S3. Each
-/// connects on first use.
+/// Creates the storage backends of a cluster process from its settings: etcd, the WAL and the
+/// object store. Each connects on first use.
 ///
 /// Immutable.
 record ClusterStorage(
@@ -37,7 +37,7 @@ record ClusterStorage(
     EtcdConfig etcd,
     KafkaConfig kafka,
     ObjectWalConfig objectWal,
-    S3Config s3,
+    BucketConfig bucket,
     BlockCacheConfig cache) {
   /// Describes the stores for logs and the web console, without credentials.
   String description() {
@@ -45,7 +45,7 @@ record ClusterStorage(
         + ", "
         + (stores.usesKafka() ? kafka : "the WAL in the object store")
         + ", "
-        + (stores.isRemote() ? s3 : "directory " + stores.localPath());
+        + (stores.isRemote() ? bucket : "directory " + stores.localPath());
   }
 
   private Path localDirectory() {
@@ -125,7 +125,8 @@ record ClusterStorage(
         Path directory = localDirectory();
         objects =
             stores.isRemote()
-                ? S3ObjectStore.open(s3, directory.resolve("tmp"))
+                ? Buckets.open(
+                    bucket, System.getenv(), directory.resolve("tmp"), /* create= */ true)
                 : new LocalObjectStore(directory);
       }
       return objects;
@@ -138,7 +139,7 @@ record ClusterStorage(
             cache.path().isEmpty() ? localDirectory().resolve("cache") : Path.of(cache.path());
         Path stem = create(parent).resolve(cacheName);
         // The address is left out, because it may change while the objects stay the same.
-        String location = s3.bucket() + "/" + s3.rootPath();
+        String location = bucket.bucket() + "/" + bucket.rootPath();
         cached =
             new CachedObjectStore(
                 objects(), BlockCache.open(objects(), location, stem, cache, threads));

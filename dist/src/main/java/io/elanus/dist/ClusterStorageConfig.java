@@ -12,7 +12,7 @@ record ClusterStorageConfig(
             value = "common.storageType",
             defaultValue = "remote",
             doc =
-                "Object store of a cluster: `remote` or `minio` for S3, or `local` for a"
+                "Object store of a cluster: `remote` or `minio` for a bucket, or `local` for a"
                     + " directory shared by all processes.")
         String storageType,
     @Key(

@@ -145,6 +145,10 @@ final class Logging {
     for (String library : VERBOSE_LIBRARIES) {
       context.getLogger(library).setLevel(Level.WARN);
     }
+    // These log each failed attempt several times, and a warning for every upload. What matters
+    // arrives as an exception.
+    context.getLogger("com.azure").setLevel(Level.OFF);
+    context.getLogger("com.microsoft.aad").setLevel(Level.OFF);
     context.addTurboFilter(new WarmupFilter());
     ConsoleAppender<ILoggingEvent> console = new ConsoleAppender<>();
     console.setContext(context);

@@ -47,6 +47,7 @@ class ModuleGraphTest {
           Map.entry("adapter/etcd", "io.elanus.adapter.etcd"),
           Map.entry("adapter/kafka", "io.elanus.adapter.kafka"),
           Map.entry("adapter/s3", "io.elanus.adapter.s3"),
+          Map.entry("adapter/cloud", "io.elanus.adapter.cloud"),
           Map.entry("role/coord", "io.elanus.role.coord"),
           Map.entry("role/streaming", "io.elanus.role.streaming"),
           Map.entry("role/query", "io.elanus.role.query"),
@@ -77,6 +78,7 @@ class ModuleGraphTest {
           Map.entry("adapter/etcd", Set.of("base", "engine/storage")),
           Map.entry("adapter/kafka", Set.of("base", "engine/storage", "engine/log")),
           Map.entry("adapter/s3", Set.of("base", "engine/storage")),
+          Map.entry("adapter/cloud", Set.of("base", "engine/storage")),
           Map.entry("role/coord", roleDependencies("engine/storage")),
           Map.entry(
               "role/streaming", roleDependencies("engine/storage", "engine/log", "engine/segment")),
@@ -124,6 +126,7 @@ class ModuleGraphTest {
                   "adapter/etcd",
                   "adapter/kafka",
                   "adapter/s3",
+                  "adapter/cloud",
                   "frontend",
                   "server",
                   // A restore acts as the primary of an initial copy.
@@ -299,6 +302,9 @@ class ModuleGraphTest {
             Map.entry("io.etcd", List.of("io.elanus.adapter.etcd")),
             Map.entry("org.apache.kafka", List.of("io.elanus.adapter.kafka")),
             Map.entry("software.amazon", List.of("io.elanus.adapter.s3")),
+            Map.entry("com.azure", List.of("io.elanus.adapter.cloud")),
+            Map.entry("com.google.api", List.of("io.elanus.adapter.cloud")),
+            Map.entry("com.google.auth", List.of("io.elanus.adapter.cloud")),
             Map.entry(
                 "org.locationtech", List.of("io.elanus.engine.expr", "io.elanus.common.ingest")),
             Map.entry("org.apache.lucene", List.of("io.elanus.engine.text")),

@@ -1,10 +1,13 @@
 package io.elanus.dist.backup;
 
-import io.elanus.adapter.s3.S3Config;
-import io.elanus.adapter.s3.S3ObjectStore;
+import io.elanus.adapter.cloud.AzureBucket;
+import io.elanus.base.config.ConfigBinder;
+import io.elanus.base.config.Settings;
 import io.elanus.cli.UsageException;
+import io.elanus.dist.store.Buckets;
 import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.engine.storage.remote.BucketConfig;
 import io.elanus.role.coord.replication.BackupLayout;
 import io.elanus.server.storage.LinkCheck;
 import io.elanus.server.storage.PrivateDirectory;
@@ -12,27 +15,30 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Opens the object store of a [BackupRepository]: a local directory, or `s3://BUCKET/PREFIX`.
+/// Opens the object store of a [BackupRepository]: a local directory, or a prefix in a bucket.
 public final class BackupLocation {
-  private static final Pattern S3 = Pattern.compile("s3://([^/]+)/(.*[^/])/*");
+  private static final Pattern BUCKET = Pattern.compile("(s3|az|gs)://([^/]+)/(.*[^/])/*");
 
   private BackupLocation() {}
 
-  /// Opens `location`. S3 is configured by the variables of the AWS command line in `environment`,
-  /// and by the default credentials chain. Throws [UsageException] if the location is malformed.
+  /// Opens `location`. A bucket is configured by the variables of its provider's command line in
+  /// `environment`, and by the default credentials. Throws [UsageException] if the location is
+  /// malformed.
   ///
-  /// @param create whether to create a missing directory, which only its owner can read
+  /// @param create whether to create a missing bucket, or a directory that only its owner can read
   public static ObjectStore open(String location, Map<String, String> environment, boolean create)
       throws IOException {
     if (location.contains("://")) {
-      return openBucket(location, environment);
+      BucketConfig config = configOf(location, environment);
+      Path staging = Files.createTempDirectory("elanus-backup");
+      staging.toFile().deleteOnExit();
+      return Buckets.open(config, environment, staging, create);
     }
     Path directory = Path.of(location);
     LinkCheck.run(directory, name -> name.startsWith("backup-") || name.equals(".tmp"));
@@ -79,13 +85,41 @@ public final class BackupLocation {
     return real;
   }
 
-  private static ObjectStore openBucket(String location, Map<String, String> environment)
-      throws IOException {
-    Matcher parts = S3.matcher(location);
+  /// Returns the error for a location of an unknown form.
+  public static UsageException malformed(String location) {
+    return new UsageException(
+        "expected a directory or s3://BUCKET/PREFIX, az://CONTAINER/PREFIX or gs://BUCKET/PREFIX, got '%s'"
+            .formatted(location));
+  }
+
+  static BucketConfig configOf(String location, Map<String, String> environment) {
+    Matcher parts = BUCKET.matcher(location);
     if (!parts.matches()) {
-      throw new UsageException(
-          "expected a directory or s3://BUCKET/PREFIX, got '" + location + "'");
+      throw malformed(location);
     }
+    Map<String, String> service =
+        switch (parts.group(1)) {
+          case "az" -> azureSettings(environment);
+          case "gs" ->
+              Map.of(
+                  "minio.cloudProvider",
+                  BucketConfig.GOOGLE,
+                  "minio.address",
+                  "storage.googleapis.com");
+          default -> s3Settings(environment);
+        };
+    Map<String, String> defaults =
+        Map.of(
+            "minio.bucketName", parts.group(2),
+            "minio.rootPath", parts.group(3),
+            "minio.useIAM", "true",
+            "minio.useSSL", "true",
+            "minio.port", "443",
+            "minio.requestTimeoutMs", "60000");
+    return ConfigBinder.bind(BucketConfig.class, Settings.of(defaults).with(service));
+  }
+
+  private static Map<String, String> s3Settings(Map<String, String> environment) {
     String region = environment.getOrDefault("AWS_REGION", "us-east-1");
     URI endpoint =
         URI.create(
@@ -95,22 +129,34 @@ public final class BackupLocation {
       throw new UsageException("AWS_ENDPOINT_URL must start with http:// or https://");
     }
     boolean usesTls = !"http".equals(endpoint.getScheme());
-    S3Config config =
-        new S3Config(
-            endpoint.getAuthority(),
-            usesTls ? 443 : 80,
-            /* accessKeyId= */ "",
-            /* secretAccessKey= */ "",
-            /* useIam= */ true,
-            usesTls,
-            environment.getOrDefault("AWS_CA_BUNDLE", ""),
-            parts.group(1),
-            parts.group(2),
-            region,
-            /* useVirtualHost= */ false,
-            Duration.ofMinutes(1));
-    Path staging = Files.createTempDirectory("elanus-backup");
-    staging.toFile().deleteOnExit();
-    return S3ObjectStore.open(config, staging);
+    return Map.of(
+        "minio.address", endpoint.getAuthority(),
+        "minio.port", usesTls ? "443" : "80",
+        "minio.useSSL", String.valueOf(usesTls),
+        "minio.ssl.tlsCACert", environment.getOrDefault("AWS_CA_BUNDLE", ""),
+        "minio.region", region);
+  }
+
+  private static Map<String, String> azureSettings(Map<String, String> environment) {
+    if (!environment.getOrDefault(AzureBucket.CONNECTION_STRING, "").isEmpty()) {
+      return Map.of("minio.cloudProvider", BucketConfig.AZURE, "minio.useIAM", "false");
+    }
+    String account = environment.getOrDefault("AZURE_STORAGE_ACCOUNT", "");
+    String key = environment.getOrDefault("AZURE_STORAGE_KEY", "");
+    if (account.isEmpty()) {
+      throw new UsageException(
+          "an az:// location needs AZURE_STORAGE_ACCOUNT or " + AzureBucket.CONNECTION_STRING);
+    }
+    return Map.of(
+        "minio.cloudProvider",
+        BucketConfig.AZURE,
+        "minio.address",
+        "core.windows.net",
+        "minio.accessKeyID",
+        account,
+        "minio.secretAccessKey",
+        key,
+        "minio.useIAM",
+        String.valueOf(key.isEmpty()));
   }
 }

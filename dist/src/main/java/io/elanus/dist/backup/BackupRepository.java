@@ -24,8 +24,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// A directory or an S3 prefix with any number of backups, which share their files. A backup exists
-/// once its manifest does. See docs/internals/format/backup-repository.md.
+/// A directory or a prefix in a bucket with any number of backups, which share their files. A
+/// backup exists once its manifest does. See docs/internals/format/backup-repository.md.
 ///
 /// Not thread-safe. Methods block, and throw [CommandException] or [DbException].
 public final class BackupRepository {

@@ -45,7 +45,8 @@ record Installation(Path jdk, Path directory) {
     return jarsIn(directory.resolve("lib"));
   }
 
-  /// Returns the class path, optionally followed by the clients of etcd, Kafka and S3.
+  /// Returns the class path, optionally followed by the clients of etcd, Kafka and the object
+  /// stores.
   String classPath(boolean withCluster) {
     List<Path> jars = jars();
     // A release records its cache without the optional libraries, so that it is valid with any of
@@ -54,6 +55,7 @@ record Installation(Path jdk, Path directory) {
     jars.addAll(jarsIn(directory.resolve("lib/models")));
     if (withCluster) {
       jars.addAll(jarsIn(directory.resolve("lib/cluster")));
+      jars.addAll(jarsIn(directory.resolve("lib/cloud")));
     }
     StringJoiner path = new StringJoiner(File.pathSeparator);
     for (Path jar : jars) {

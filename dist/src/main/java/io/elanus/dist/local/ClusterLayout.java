@@ -1,9 +1,9 @@
 package io.elanus.dist.local;
 
 import com.sun.management.OperatingSystemMXBean;
-import io.elanus.adapter.s3.S3Config;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.memory.MemoryBudget;
+import io.elanus.engine.storage.remote.BucketConfig;
 import io.elanus.server.config.ServerConfig;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.node.ListenAddress;
@@ -42,7 +42,7 @@ final class ClusterLayout {
     claimChosenPorts(ports, clients, server, proxies);
     credentials = new Credentials(spec.data(), spec.settings());
     Service etcd = Stores.etcd(spec.data(), ports, spec.environment(), credentials);
-    S3Config account = ConfigBinder.bind(S3Config.class, spec.settings());
+    BucketConfig account = ConfigBinder.bind(BucketConfig.class, spec.settings());
     Service s3 = Stores.s3(spec.data(), ports, spec.environment(), account, credentials.s3Secret);
     kafka =
         spec.usesKafka()
@@ -53,6 +53,7 @@ final class ClusterLayout {
     Map<String, String> shared = new TreeMap<>(credentials.settings());
     shared.put("etcd.endpoints", Ports.LOOPBACK + ":" + etcd.port());
     shared.put("minio.address", Ports.LOOPBACK + ":" + s3.port());
+    shared.put("minio.cloudProvider", "aws");
     if (kafka != null) {
       shared.put("kafka.brokerList", Ports.LOOPBACK + ":" + kafka.service().port());
     }

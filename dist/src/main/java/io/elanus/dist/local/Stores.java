@@ -1,6 +1,6 @@
 package io.elanus.dist.local;
 
-import io.elanus.adapter.s3.S3Config;
+import io.elanus.engine.storage.remote.BucketConfig;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.storage.PrivateDirectory;
 import java.io.IOException;
@@ -52,7 +52,7 @@ final class Stores {
   /// Describes an S3 server whose only account has the access key of `config` and `secret`. Its
   /// objects are in the subdirectory of `data` that has the name of the service.
   static Service s3(
-      Path data, Ports ports, Map<String, String> environment, S3Config config, String secret)
+      Path data, Ports ports, Map<String, String> environment, BucketConfig config, String secret)
       throws StartupException {
     Program server = chooseS3Server(data, environment);
     String executable = server.require(environment);

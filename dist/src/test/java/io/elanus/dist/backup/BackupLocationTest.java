@@ -14,6 +14,32 @@ import org.junit.jupiter.api.io.TempDir;
 
 class BackupLocationTest {
   @Test
+  void choosesTheProviderByTheScheme() {
+    Map<String, String> account = Map.of("AZURE_STORAGE_ACCOUNT", "mine");
+
+    assertThat(BackupLocation.configOf("s3://a/b/", account))
+        .hasToString("S3 https://s3.us-east-1.amazonaws.com:443/a/b");
+    assertThat(BackupLocation.configOf("gs://a/b", account).endpoint())
+        .hasToString("https://storage.googleapis.com:443");
+    assertThat(BackupLocation.configOf("az://a/b", account).useIam()).isTrue();
+    assertThatThrownBy(() -> BackupLocation.configOf("az://a/b", Map.of()))
+        .hasMessageContaining("AZURE_STORAGE_ACCOUNT");
+    assertThatThrownBy(() -> BackupLocation.configOf("gcs://a/b", account))
+        .hasMessageContaining("gs://BUCKET/PREFIX");
+  }
+
+  /// The class path of these tests lacks the libraries of the extra.
+  @Test
+  void namesTheMissingExtra() {
+    for (String location : List.of("az://a/b", "gs://a/b")) {
+      assertThatThrownBy(() ->
+              BackupLocation.open(
+                  location, Map.of("AZURE_STORAGE_ACCOUNT", "mine"), /* create= */ true))
+          .hasMessageContaining("install 'elanus[cloud]'");
+    }
+  }
+
+  @Test
   void rejectsSymbolicLinks(@TempDir Path location, @TempDir Path outside) throws IOException {
     Files.createSymbolicLink(location.resolve("backup-files"), outside);
 

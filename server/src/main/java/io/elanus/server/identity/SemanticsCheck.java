@@ -49,6 +49,8 @@ public final class SemanticsCheck {
     if (!Arrays.equals(objects.get(key), replacement)) {
       return "returns the latest content of a key";
     }
-    return objects.putIfAbsent(key, replacement) ? "honors If-None-Match on uploads" : null;
+    return objects.putIfAbsent(key, replacement)
+        ? "honors If-None-Match on uploads; for Google Cloud Storage, set minio.cloudProvider to gcpnative"
+        : null;
   }
 }

@@ -1,5 +1,6 @@
 package io.elanus.adapter.s3;
 
+import io.elanus.engine.storage.remote.BucketConfig;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -15,9 +16,7 @@ import software.amazon.awssdk.http.SdkHttpMethod;
 import software.amazon.awssdk.http.SdkHttpRequest;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 
-/// Gives the first attempt of a download a fifth of the timeout, so that a stalled one is repeated
-/// while its reader still waits. Later attempts get all of it, so that a slow store stays usable.
-/// Also counts the requests.
+/// Applies [BucketConfig#firstDownloadTimeout], and counts the requests.
 ///
 /// Thread-safe.
 final class ImpatientHttpClient implements SdkHttpClient {
@@ -27,9 +26,9 @@ final class ImpatientHttpClient implements SdkHttpClient {
       Stream.of("get", "head", "list", "put", "delete")
           .collect(Collectors.toUnmodifiableMap(kind -> kind, _ -> new LongAdder()));
 
-  ImpatientHttpClient(S3Config config) {
+  ImpatientHttpClient(BucketConfig config) {
     TrustManager[] trust = config.trustManagers();
-    this.impatient = create(config.requestTimeout().dividedBy(5), trust);
+    this.impatient = create(config.firstDownloadTimeout(), trust);
     this.patient = create(config.requestTimeout(), trust);
   }
 

@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -34,16 +33,12 @@ final class S3FileUploader {
   }
 
   /// Uploads `file`. On failure, aborts any multipart upload and throws an [SdkException].
-  void upload(String key, Path file) {
-    try {
-      long size = Files.size(file);
-      if (size <= PART_BYTES) {
-        client.putObject(request -> request.bucket(bucket).key(key), RequestBody.fromFile(file));
-        return;
-      }
+  void upload(String key, Path file) throws IOException {
+    long size = Files.size(file);
+    if (size <= PART_BYTES) {
+      client.putObject(request -> request.bucket(bucket).key(key), RequestBody.fromFile(file));
+    } else {
       uploadParts(key, file, size);
-    } catch (IOException e) {
-      throw SdkClientException.create("temporary file " + file + " cannot be read: " + e, e);
     }
   }
 

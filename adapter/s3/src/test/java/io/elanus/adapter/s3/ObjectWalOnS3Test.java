@@ -4,6 +4,8 @@ import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.engine.log.object.ObjectWalContract;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.engine.storage.remote.BucketConfig;
+import io.elanus.engine.storage.remote.RemoteObjectStore;
 import io.elanus.testkit.S3Server;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -41,8 +43,9 @@ class ObjectWalOnS3Test extends ObjectWalContract {
             S3Server.SECRET_KEY,
             "minio.rootPath",
             root);
-    S3Config config = ConfigBinder.bind(S3Config.class, Settings.of(settings));
-    return S3ObjectStore.open(config, directory.resolve(root));
+    BucketConfig config = ConfigBinder.bind(BucketConfig.class, Settings.of(settings));
+    return RemoteObjectStore.open(
+        config, S3Bucket::new, directory.resolve(root), /* create= */ true);
   }
 
   @Override

@@ -11,6 +11,8 @@ import io.elanus.base.fs.LocalDirectory;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.storage.object.PersistentObjectStoreContract;
+import io.elanus.engine.storage.remote.BucketConfig;
+import io.elanus.engine.storage.remote.RemoteObjectStore;
 import io.elanus.testkit.S3Server;
 import io.elanus.testkit.Seeds;
 import java.io.IOException;
@@ -55,7 +57,7 @@ class S3ObjectStoreTest extends PersistentObjectStoreContract {
     }
   }
 
-  private static S3Config config(String address, String root, Map<String, String> more) {
+  private static BucketConfig config(String address, String root, Map<String, String> more) {
     Settings settings =
         Settings.of(
                 Map.of(
@@ -63,7 +65,9 @@ class S3ObjectStoreTest extends PersistentObjectStoreContract {
                     "minio.secretAccessKey", S3Server.SECRET_KEY,
                     "minio.bucketName", "elanus"))
             .with(more);
-    return ConfigBinder.bind(S3Config.class, settings).withLocation(address, root);
+    return ConfigBinder.bind(
+        BucketConfig.class,
+        settings.with(Map.of("minio.address", address, "minio.rootPath", root)));
   }
 
   private static Path temp() {
@@ -72,8 +76,11 @@ class S3ObjectStoreTest extends PersistentObjectStoreContract {
 
   @Override
   protected ObjectStore open() {
-    return S3ObjectStore.open(
-        config(Objects.requireNonNull(server).address(), root, Map.of()), temp());
+    return RemoteObjectStore.open(
+        config(Objects.requireNonNull(server).address(), root, Map.of()),
+        S3Bucket::new,
+        temp(),
+        /* create= */ true);
   }
 
   @AfterEach
@@ -138,13 +145,14 @@ class S3ObjectStoreTest extends PersistentObjectStoreContract {
 
   @Test
   void wrongCredentialsAreNotRetriable() {
-    S3Config wrong =
+    BucketConfig wrong =
         config(
             Objects.requireNonNull(server).address(),
             root,
             Map.of("minio.secretAccessKey", "hunter2"));
 
-    assertThatThrownBy(() -> S3ObjectStore.open(wrong, temp()))
+    assertThatThrownBy(
+            () -> RemoteObjectStore.open(wrong, S3Bucket::new, temp(), /* create= */ true))
         .isInstanceOfSatisfying(
             DbException.class,
             e -> {
@@ -158,9 +166,10 @@ class S3ObjectStoreTest extends PersistentObjectStoreContract {
 
   @Test
   void unreachableServiceErrorNamesEndpoint() {
-    S3Config unreachable = config("127.0.0.1:1", root, Map.of());
+    BucketConfig unreachable = config("127.0.0.1:1", root, Map.of());
 
-    assertThatThrownBy(() -> S3ObjectStore.open(unreachable, temp()))
+    assertThatThrownBy(
+            () -> RemoteObjectStore.open(unreachable, S3Bucket::new, temp(), /* create= */ true))
         .isInstanceOfSatisfying(DbException.class, e -> assertThat(e.isRetriable()).isTrue())
         .hasMessageContaining("127.0.0.1:1");
   }

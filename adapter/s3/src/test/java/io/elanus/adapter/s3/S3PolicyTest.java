@@ -11,6 +11,8 @@ import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.engine.storage.object.ObjectKeys;
+import io.elanus.engine.storage.remote.BucketConfig;
+import io.elanus.engine.storage.remote.RemoteObjectStore;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -53,10 +55,14 @@ class S3PolicyTest {
     server.stop(0);
   }
 
-  private S3ObjectStore open() {
+  private RemoteObjectStore open() {
     Settings settings =
         Settings.of(Map.of("minio.address", "127.0.0.1:" + server.getAddress().getPort()));
-    return S3ObjectStore.open(ConfigBinder.bind(S3Config.class, settings), directory);
+    return RemoteObjectStore.open(
+        ConfigBinder.bind(BucketConfig.class, settings),
+        S3Bucket::new,
+        directory,
+        /* create= */ true);
   }
 
   private void respond(HttpExchange exchange) throws IOException {
@@ -113,7 +119,7 @@ class S3PolicyTest {
   @Test
   void missingKeyIsNotFound() {
     keys.add(ROOT + "a-longer-key");
-    try (S3ObjectStore store = open()) {
+    try (RemoteObjectStore store = open()) {
       assertThat(store.size("a")).isEmpty();
       assertThat(store.delete("a")).isFalse();
       assertFails(() -> store.get("a"), ErrorCode.IO_KEY_NOT_FOUND);
@@ -125,7 +131,7 @@ class S3PolicyTest {
   @Test
   void deniedKeyIsNeverTakenForMissing() {
     keys.add(ROOT + "a");
-    try (S3ObjectStore store = open()) {
+    try (RemoteObjectStore store = open()) {
       assertFails(() -> store.bucket().size("elsewhere"), ErrorCode.IO_FAILED);
 
       deniesReads = true;
@@ -141,7 +147,7 @@ class S3PolicyTest {
 
   @Test
   void readsAKeyThatIsStoredRightAfterTheDenial() {
-    try (S3ObjectStore store = open()) {
+    try (RemoteObjectStore store = open()) {
       beforeListing = () -> keys.add(ROOT + "a");
 
       assertThat(store.get("a")).isEqualTo(CONTENT);
@@ -151,7 +157,7 @@ class S3PolicyTest {
   @Test
   void probeNeedsNoListing() {
     keys.add(ROOT + ObjectKeys.IDENTITY);
-    try (S3ObjectStore store = open()) {
+    try (RemoteObjectStore store = open()) {
       listings.set(0);
 
       store.probe();

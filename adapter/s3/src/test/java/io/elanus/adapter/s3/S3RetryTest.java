@@ -12,6 +12,8 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.fs.DiskBudget;
 import io.elanus.engine.storage.object.ObjectWriter;
+import io.elanus.engine.storage.remote.BucketConfig;
+import io.elanus.engine.storage.remote.RemoteObjectStore;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
@@ -46,7 +48,7 @@ class S3RetryTest {
   private final Queue<Fault> faults = new ConcurrentLinkedQueue<>();
   private final HttpServer server;
   private final Path directory;
-  private S3ObjectStore store;
+  private RemoteObjectStore store;
   private volatile String lastAttempt = "";
 
   S3RetryTest(@TempDir Path directory) throws IOException {
@@ -57,7 +59,7 @@ class S3RetryTest {
     store = open(/* timeoutMs= */ 600_000);
   }
 
-  private S3ObjectStore open(int timeoutMs) {
+  private RemoteObjectStore open(int timeoutMs) {
     Settings settings =
         Settings.of(
             Map.of(
@@ -65,7 +67,11 @@ class S3RetryTest {
                 "127.0.0.1:" + server.getAddress().getPort(),
                 "minio.requestTimeoutMs",
                 String.valueOf(timeoutMs)));
-    return S3ObjectStore.open(ConfigBinder.bind(S3Config.class, settings), directory);
+    return RemoteObjectStore.open(
+        ConfigBinder.bind(BucketConfig.class, settings),
+        S3Bucket::new,
+        directory,
+        /* create= */ true);
   }
 
   @AfterEach

@@ -7,6 +7,7 @@ import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
+import io.elanus.engine.storage.remote.BucketConfig;
 import io.elanus.testkit.Certificates;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -46,9 +47,9 @@ class S3TlsTest {
   }
 
   private static int status(HttpsServer server, String authorities) throws IOException {
-    S3Config config =
+    BucketConfig config =
         ConfigBinder.bind(
-            S3Config.class,
+            BucketConfig.class,
             Settings.of(
                 Map.of(
                     "minio.address",

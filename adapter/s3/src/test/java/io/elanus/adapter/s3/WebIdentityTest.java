@@ -7,6 +7,8 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
+import io.elanus.engine.storage.remote.BucketConfig;
+import io.elanus.engine.storage.remote.RemoteObjectStore;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -41,7 +43,12 @@ class WebIdentityTest {
 
     public static void main(String[] args) {
       Settings settings = Settings.of(Map.of("minio.address", args[0], "minio.useIAM", "true"));
-      S3ObjectStore.open(ConfigBinder.bind(S3Config.class, settings), Path.of(args[1])).close();
+      RemoteObjectStore.open(
+              ConfigBinder.bind(BucketConfig.class, settings),
+              S3Bucket::new,
+              Path.of(args[1]),
+              /* create= */ true)
+          .close();
     }
   }
 

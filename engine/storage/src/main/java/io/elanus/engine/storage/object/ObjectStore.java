@@ -71,7 +71,8 @@ public interface ObjectStore extends ObjectReader, AutoCloseable {
   /// succeeds.
   ///
   /// @param content a buffer whose remaining bytes are stored; its position is left unchanged
-  /// @return true if the object was created, false if it already existed
+  /// @return true if the object was created, false if it already existed. A remote store also
+  ///   returns false if it lost the response to its own upload and repeated it.
   boolean putIfAbsent(String key, ByteBuffer content);
 
   /// Equivalent to [#putIfAbsent(String, ByteBuffer)] with all bytes of `content`.

@@ -1,0 +1,12 @@
+package io.elanus.adapter.cloud;
+
+import io.elanus.testkit.CloudEmulator;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
+
+class AzuriteTest extends EmulatorContract {
+  AzuriteTest(@TempDir Path directory) throws IOException, InterruptedException {
+    super(Cloud.AZURE, CloudEmulator.azure(directory), directory);
+  }
+}
