@@ -5,6 +5,8 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.engine.storage.remote.BucketException;
+import io.elanus.engine.storage.remote.BucketException.Reason;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -49,8 +51,16 @@ public final class SemanticsCheck {
     if (!Arrays.equals(objects.get(key), replacement)) {
       return "returns the latest content of a key";
     }
-    return objects.putIfAbsent(key, replacement)
-        ? "honors If-None-Match on uploads; for Google Cloud Storage, set minio.cloudProvider to gcpnative"
-        : null;
+    try {
+      return objects.putIfAbsent(key, replacement)
+          ? "honors If-None-Match on uploads; for Google Cloud Storage, set minio.cloudProvider to gcpnative"
+          : null;
+    } catch (DbException e) {
+      // The same upload has just succeeded without the condition.
+      if (e.getCause() instanceof BucketException cause && cause.reason() == Reason.REJECTED) {
+        return "supports conditional uploads (" + e.getMessage() + ")";
+      }
+      throw e;
+    }
   }
 }

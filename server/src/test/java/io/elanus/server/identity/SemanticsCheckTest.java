@@ -8,6 +8,8 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.engine.storage.remote.BucketException;
+import io.elanus.engine.storage.remote.BucketException.Reason;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.function.Supplier;
@@ -43,6 +45,18 @@ class SemanticsCheckTest {
     assertThatThrownBy(() -> check("putIfAbsent", () -> true))
         .hasMessageContaining("If-None-Match");
     assertThat(store.list("")).isEmpty();
+  }
+
+  @Test
+  void tellsARejectedConditionFromAnOutage() {
+    assertThatThrownBy(() -> check("putIfAbsent", () -> failWith(501)))
+        .hasMessageContaining("supports conditional uploads");
+    check("putIfAbsent", () -> failWith(503));
+  }
+
+  private static Object failWith(int status) {
+    throw DbException.withMessageSuffix(ErrorCode.IO_FAILED, "storing")
+        .causedBy(new BucketException(Reason.of(status), "failed", /* cause= */ null));
   }
 
   @Test
