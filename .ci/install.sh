@@ -45,6 +45,18 @@ install_s3_server() {
   fi
 }
 
+install_cloud_emulators() {
+  export PATH=$PATH:$work/azurite/node_modules/.bin
+  if ! command -v azurite-blob >/dev/null; then
+    need npm "install it, or Azurite another way"
+    npm install --prefix "$work/azurite" --loglevel=error --no-audit --no-fund --ignore-scripts azurite@3.35.0
+  fi
+  if ! command -v fake-gcs-server >/dev/null; then
+    need go "install it, or fake-gcs-server another way"
+    GOGC=400 GOBIN=$work/bin go install -gcflags='all=-l -dwarf=false' -ldflags='-s -w' github.com/fsouza/fake-gcs-server@v1.56.1
+  fi
+}
+
 # Downloads the broker's jars into the cache in which the harness looks for them, as the first `elanus cluster` does.
 install_kafka() {
   local version download cache=${XDG_CACHE_HOME:-$HOME/.cache}/elanus

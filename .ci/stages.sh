@@ -121,7 +121,7 @@ stage_analysis() {
 stage_java() {
   prepare_server
   if [ -n "$LONG" ]; then
-    maven_options+=('-Dtest.tags=!deadline')
+    maven_options+=('-Dtest.tags=!deadline & !cloud')
   elif grep -q '^readme  *passed' "$results"; then
     python3 .ci/passed_tests.py "$work/readme-started" >"$work/passed-tests.txt"
     maven_options+=(-D{surefire,failsafe}.excludesFile="$work/passed-tests.txt")
@@ -242,6 +242,15 @@ stage_faults() {
   run_python 3 test/scripts/nodes.py --seed "$seed" --limit 15 kill-leader stop-other both_s3-leader stop-etcd
   run_python 3 test/scripts/lost_metadata.py --seed "$seed" --rounds 4
   run_python 3 test/scripts/lost_metadata.py --seed "$seed" --rounds 1 --set mq.type=kafka
+}
+
+## Long: the contracts and a cluster on the emulators of Azure Blob Storage and Google Cloud Storage
+stage_clouds() {
+  prepare_server
+  install_cloud_emulators
+  run_java_tests clouds -pl adapter/cloud -am -Dtest=AzuriteTest,FakeGcsServerTest test
+  use_quick_compiler
+  for cloud in azure gcpnative; do run_python 3 test/scripts/clouds.py "$cloud" --seed "${SEED:-1}"; done
 }
 
 ## Long, or if the packaging differs from commit $CI_BASE: external projects that embed the shaded artifacts
