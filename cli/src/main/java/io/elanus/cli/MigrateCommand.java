@@ -130,7 +130,8 @@ final class MigrateCommand implements Command {
     AccessReport access = copyAccess(invocation, source, target, databases, results);
     invocation
         .terminal()
-        .result(results.deepCopy().addAll(access.json()), summary(results, options) + access.text());
+        .result(
+            results.deepCopy().addAll(access.json()), summary(results, options) + access.text());
     return succeeded(results) && access.isComplete();
   }
 
