@@ -113,7 +113,8 @@ public record Page(List<NamedColumn> columns, Column keys) {
   /// Returns `text` as a literal of the filter language.
   public static String literal(String text) {
     StringBuilder literal = new StringBuilder("\"");
-    for (char c : text.toCharArray()) {
+    for (int i = 0; i < text.length(); i++) {
+      char c = text.charAt(i);
       switch (c) {
         case '"', '\\' -> literal.append('\\').append(c);
         case '\n' -> literal.append("\\n");
