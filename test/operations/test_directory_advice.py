@@ -61,7 +61,7 @@ def test_a_secondary_is_upgraded_first_and_the_previous_release_is_refused(tmp_p
         refused = primary.run("upgrade", "--yes", status=1).stderr
         assert "run 'elanus upgrade' on it first" in refused and "invalid parameter" not in refused
         for each in secondary, primary:
-            assert "Raised the cluster version from 6 to" in each.run("upgrade", "--yes").stdout
+            assert "Raised the cluster version from 7 to" in each.run("upgrade", "--yes").stdout
         assert "Raised" not in primary.run("upgrade", "--yes").stdout
         primary.kill()
         primary.command.remove(f"--set={NEXT_RELEASE}")

@@ -11,9 +11,9 @@ import io.elanus.base.error.ErrorCode;
 /// together with [#LATEST]. See docs/internals/format/README.md.
 public final class ClusterVersion {
   /// The lowest version that this build reads. Lower ones belong to development builds.
-  public static final int MINIMUM = 6;
+  public static final int MINIMUM = 7;
 
-  public static final int LATEST = 6;
+  public static final int LATEST = 7;
 
   /// The version to which tests upgrade. It has the formats of [#LATEST], and its number is so high
   /// that no release will take its data for its own.
