@@ -118,15 +118,42 @@ def test_every_user_keeps_the_password_and_exactly_the_privileges(source, tmp_pa
             source.uri, token=source.token).describe_user("ann")
         assert MilvusClient(target.uri, token=target.token).describe_database("shop")["database.max.collections"] == "7"
 
-        # What an interrupted run would lack.
         target.rest("users/drop", userName="ann")
         target.rest("users/revoke_role", userName="bob", roleName="writer")
         target.rest("roles/revoke_privilege_v2", roleName="reader", privilege="Query", dbName="shop", collectionName="orders")
+        target.rest("roles/revoke_privilege_v2", roleName="public", privilege="IndexDetail", dbName="*", collectionName="*")
+        target.rest("databases/drop_properties", dbName="shop", propertyKeys=["database.max.collections"])
+        assert set(migrate(target, source.uri, source.token)) == {
+            ("user", "ann"), ("user", "bob"), ("grant", "Query on shop.orders to reader"), ("grant", "IndexDetail on *.* to public"),
+            ("database property", "database.max.collections of shop")}
+        assert "ann" not in target.rest("users/list") and target.rest("users/describe", userName="bob") == ["reader"]
+        assert all(grants(target, role) < grants(source, role) for role in ("reader", "public"))
+
+        # Without the history, the target is as an interrupted run would leave it.
+        history = [key for key in MilvusClient(target.uri, token=target.token).describe_database("default") if "elanus.migration." in key]
+        target.rest("databases/drop_properties", dbName="default", propertyKeys=history)
         output = target.run("migrate", "--from", source.uri, "--final", MILVUS_TOKEN=source.token).stdout
 
-        assert output.endswith("Copied 5 users, 3 roles, 5 grants, 1 privilege group, 1 database property.\n")
+        assert output.endswith("Copied 5 users, 3 roles, 6 grants, 1 privilege group, 1 database property.\n")
         assert {role: grants(target, role) for role in GRANTS} == {role: grants(source, role) for role in GRANTS}
         assert {user: target.rest("users/describe", userName=user) for user in USERS} == USERS
+
+
+def test_wildcards_do_not_silently_open_the_databases_of_the_target(source, tmp_path):
+    everything = {"roleName": "public", "privilege": "Query", "dbName": "*", "collectionName": "*"}
+    with with_logins(tmp_path / "target") as target:
+        target.rest("databases/create", dbName="private")
+        target.rest("collections/create", dbName="private", collectionName="notes", dimension=2)
+        target.rest("users/create", userName="local", password="local-password")
+        source.rest("roles/grant_privilege_v2", **everything)
+        try:
+            messages = migrate(target, source.uri, source.token, status=1)
+        finally:
+            source.rest("roles/revoke_privilege_v2", **everything)
+
+        assert "failed: not copied" in messages["grant", "Query on *.* to public"]
+        assert ("Query", "*", "*") not in grants(target, "public")
+        assert "private.notes" in messages["grant", "changes on *.* to writer"]
 
 
 def test_runs_for_single_databases_copy_nothing_wider_and_merge_nothing(source, tmp_path):
@@ -173,7 +200,7 @@ def test_a_user_without_a_hash_waits_for_an_administrator(source, tmp_path):
             MilvusClient(target.uri, token=target.token).update_password("ann", "", "new-password")
             assert logins(target, "ann", "new-password") == [True] * 3
 
-            exported = migrate(target, source.uri, source.token, "--collection", "books", status=1)
+            exported = migrate(target, source.uri, source.token, "--collection", "books")
         finally:
             source.rest("users/drop", userName="auditor")
             MilvusClient(source.uri, token=source.token).drop_role("audit", force_drop=True)

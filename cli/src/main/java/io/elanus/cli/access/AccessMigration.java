@@ -16,6 +16,7 @@ import io.elanus.wire.proto.milvus.ListDatabasesRequest;
 import io.elanus.wire.proto.milvus.ListDatabasesResponse;
 import io.elanus.wire.proto.milvus.ShowCollectionsRequest;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -28,7 +29,8 @@ import tools.jackson.databind.JsonNode;
 /// Copies users, roles, grants, privilege groups and database properties, after the collections.
 ///
 /// Each entity is stored in a step of its own, so that one that the target rejects does not hold up
-/// the others. A repetition recognizes the copies by their [Origin] and adds what is missing.
+/// the others. A repetition recognizes the copies by their [Origin] and adds what is missing,
+/// unless the [History] shows that it was removed.
 ///
 /// Not thread-safe, and runs once.
 public final class AccessMigration {
@@ -41,6 +43,7 @@ public final class AccessMigration {
   private final ApiClient target;
   private final RemoteAccess targetAccess;
   private final AccessReport report = new AccessReport();
+  private final History history = new History();
 
   /// The roles that the target has rejected.
   private final Set<String> missingRoles = new TreeSet<>();
@@ -71,7 +74,7 @@ public final class AccessMigration {
                 new Selection.Name(
                     result.path("database").asString(), result.path("collection").asString()));
       }
-      Set<Selection.Name> uncopied = targetCollections(databases);
+      Set<Selection.Name> uncopied = targetCollections(databases, isWholeServer);
       uncopied.removeAll(verified);
       uncopied.addAll(failed);
       var selection =
@@ -81,9 +84,13 @@ public final class AccessMigration {
               uncopied,
               aliases(verified));
       Origin origin = origin();
-      copyAccess(origin, selection, databases);
-      var properties = new DatabaseProperties(source, target, origin, selection, report);
-      for (String database : databases) {
+      var properties = new DatabaseProperties(source, target, origin, selection, history, report);
+      properties.loadHistory();
+      copyAccess(origin, selection, databases, properties);
+      properties.saveHistory();
+      // The default database comes last, because its properties may deny changes to the history.
+      for (String database :
+          databases.stream().sorted(Comparator.comparing(DEFAULT::equals)).toList()) {
         properties.copy(
             database, failed.stream().noneMatch(each -> each.database().equals(database)));
       }
@@ -97,9 +104,13 @@ public final class AccessMigration {
     return report;
   }
 
-  private Set<Selection.Name> targetCollections(List<String> databases) {
+  private Set<Selection.Name> targetCollections(List<String> migrated, boolean isWholeServer) {
     Set<Selection.Name> names = new LinkedHashSet<>();
-    for (String database : databases) {
+    // Only the grants of a whole server keep their wildcards, and so reach other databases.
+    for (String database : isWholeServer ? databases(target).getDbNamesList() : migrated) {
+      if (!migrated.contains(database)) {
+        names.add(new Selection.Name(database, GrantMeta.ANY));
+      }
       var request = ShowCollectionsRequest.newBuilder().setDbName(database).build();
       target
           .call(database, stub -> stub.showCollections(request))
@@ -147,7 +158,8 @@ public final class AccessMigration {
         DEFAULT, stub -> stub.listDatabases(ListDatabasesRequest.getDefaultInstance()));
   }
 
-  private void copyAccess(Origin origin, Selection selection, List<String> databases) {
+  private void copyAccess(
+      Origin origin, Selection selection, List<String> databases, DatabaseProperties properties) {
     RbacMeta existing;
     RbacMeta wanted;
     ApiClient server = target;
@@ -166,7 +178,7 @@ public final class AccessMigration {
               + e.getMessage());
       return;
     }
-    AccessPlan.Steps steps = AccessPlan.of(wanted, existing, origin, selection, report);
+    AccessPlan.Steps steps = AccessPlan.of(wanted, existing, origin, selection, history, report);
     for (PrivilegeGroupMeta group : steps.groups()) {
       boolean exists = existing.groups().containsKey(group.name());
       ensure(Kind.PRIVILEGE_GROUP, group.name(), exists, () -> targetAccess.create(group));
@@ -178,8 +190,12 @@ public final class AccessMigration {
       }
     }
     copyGrants(steps.grants(), existing);
+    // The plan omits these, but their revocation must last too.
+    wanted.grantsOf(RoleMeta.PUBLIC).stream()
+        .filter(grant -> existing.grants().containsKey(grant.key()))
+        .forEach(history::add);
     steps.revoked().forEach(this::revoke);
-    steps.users().forEach(user -> copyUser(user, existing.users().get(user.name())));
+    steps.users().forEach(user -> copyUser(user, existing.users().get(user.name()), properties));
     if (!steps.users().isEmpty() && !requiresLogin()) {
       report.warn(
           Kind.SERVER,
@@ -212,6 +228,7 @@ public final class AccessMigration {
     for (GrantMeta grant : grants) {
       if (existing.grants().containsKey(grant.key())) {
         report.copied(Kind.GRANT, Grants.describe(grant));
+        history.add(grant);
       } else if (!missingRoles.contains(grant.role())) {
         missing.add(grant);
       }
@@ -221,8 +238,13 @@ public final class AccessMigration {
           missing.subList(from, Math.min(missing.size(), from + GRANTS_PER_REQUEST));
       boolean isStored = rejection(() -> targetAccess.grant(batch)) == null;
       for (GrantMeta grant : batch) {
-        ensure(
-            Kind.GRANT, Grants.describe(grant), isStored, () -> targetAccess.grant(List.of(grant)));
+        if (ensure(
+            Kind.GRANT,
+            Grants.describe(grant),
+            isStored,
+            () -> targetAccess.grant(List.of(grant)))) {
+          history.add(grant);
+        }
       }
     }
   }
@@ -237,7 +259,7 @@ public final class AccessMigration {
   }
 
   /// Creates a user, or completes `existing`, its copy from an earlier run.
-  private void copyUser(UserMeta user, @Nullable UserMeta existing) {
+  private void copyUser(UserMeta user, @Nullable UserMeta existing, DatabaseProperties properties) {
     String name = user.name();
     Set<String> roles = new TreeSet<>(user.roles());
     for (String role : user.roles()) {
@@ -248,16 +270,25 @@ public final class AccessMigration {
     Runnable store =
         () -> {
           if (existing != null && existing.passwordHash().equals(user.passwordHash())) {
-            roles.removeAll(existing.roles());
-            roles.forEach(role -> targetAccess.addToRole(name, role));
+            for (String role : roles) {
+              if (!existing.roles().contains(role)) {
+                targetAccess.addToRole(name, role);
+              }
+              history.add(Kind.USER, name, role);
+            }
             return;
           }
           if (existing != null) {
             // An earlier run could not read the hash, and only a new user can be given one.
             roles.addAll(existing.roles());
+            // After an interruption, this drop must not look like an administrator's.
+            history.remove(Kind.USER, name);
+            existing.roles().forEach(role -> history.remove(Kind.USER, name, role));
+            properties.replaceHistory();
             targetAccess.dropUser(name);
           }
           targetAccess.create(new UserMeta(name, user.passwordHash(), "", List.copyOf(roles)));
+          roles.forEach(role -> history.add(Kind.USER, name, role));
         };
     if (!ensure(Kind.USER, name, /* exists= */ false, store)) {
       return;
@@ -285,6 +316,9 @@ public final class AccessMigration {
     String rejection = exists ? null : rejection(create);
     if (rejection == null) {
       report.copied(kind, name);
+      if (kind != Kind.GRANT) {
+        history.add(kind, name);
+      }
     } else {
       report.fail(kind, name, "not copied: " + rejection);
     }

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -24,18 +25,25 @@ import org.jspecify.annotations.Nullable;
 final class AccessPlan {
   private static final String ANY = GrantMeta.ANY;
   private static final int MAX_LISTED = 10;
+  private static final String REMOVED = "not copied again: it was removed on the target";
 
   private final RbacMeta source;
   private final RbacMeta target;
   private final Origin origin;
   private final Selection selection;
+  private final History history;
   private final AccessReport report;
+  private final Predicate<GrantMeta> restoresRevoked;
 
   /// The groups as they will be on the target, where existing ones take precedence.
   private final RbacMeta merged;
 
   /// The target's users that are not copies, without root.
   private final Set<String> foreignUsers = new TreeSet<>();
+
+  /// By role, the target's users that have it only there. A copy of a user that the source has
+  /// dropped is such a member of public.
+  private final Map<String, Set<String>> extraMembers = new TreeMap<>();
 
   private final Set<String> foreignRoles = new TreeSet<>();
   private final Set<String> clashingGroups = new TreeSet<>();
@@ -59,22 +67,34 @@ final class AccessPlan {
       List<UserMeta> users) {}
 
   private AccessPlan(
-      RbacMeta source, RbacMeta target, Origin origin, Selection selection, AccessReport report) {
+      RbacMeta source,
+      RbacMeta target,
+      Origin origin,
+      Selection selection,
+      History history,
+      AccessReport report) {
     this.source = source;
     this.target = target;
     this.origin = origin;
     this.selection = selection;
+    this.history = history;
     this.report = report;
     Map<String, PrivilegeGroupMeta> all = new TreeMap<>(source.groups());
     all.keySet().removeIf(Privileges::isKnown);
     all.putAll(target.groups());
     this.merged = new RbacMeta(Map.of(), Map.of(), new TreeMap<>(), all, source.builtIn());
+    this.restoresRevoked = history.restoresRevoked(target, merged);
   }
 
   /// Plans a migration between servers whose metadata lacks root and the built-in roles.
   static Steps of(
-      RbacMeta source, RbacMeta target, Origin origin, Selection selection, AccessReport report) {
-    return new AccessPlan(source, target, origin, selection, report).plan();
+      RbacMeta source,
+      RbacMeta target,
+      Origin origin,
+      Selection selection,
+      History history,
+      AccessReport report) {
+    return new AccessPlan(source, target, origin, selection, history, report).plan();
   }
 
   private Steps plan() {
@@ -83,6 +103,7 @@ final class AccessPlan {
       if (user == null || !origin.isCopy(existing, user)) {
         foreignUsers.add(existing.name());
       }
+      compareRoles(existing, user);
     }
     target.roles().values().stream()
         .filter(role -> !origin.isCopy(role))
@@ -115,6 +136,33 @@ final class AccessPlan {
         List.copyOf(groups.values()), roles, List.copyOf(grants.values()), revoked, users);
   }
 
+  /// Finds and reports the roles that a user has only on the target.
+  private void compareRoles(UserMeta existing, @Nullable UserMeta user) {
+    String name = existing.name();
+    Set<String> extra = new TreeSet<>(existing.roles());
+    extra.remove(RoleMeta.PUBLIC);
+    if (user != null) {
+      user.roles().forEach(extra::remove);
+    }
+    boolean isCopy = history.has(Kind.USER, name) || !foreignUsers.contains(name);
+    if (isCopy && user == null) {
+      report.fail(Kind.USER, name, "the source has dropped it; drop it unless that is intended");
+      extra.add(RoleMeta.PUBLIC);
+    } else if (isCopy && !extra.isEmpty()) {
+      report.fail(
+          Kind.USER,
+          name,
+          "only on the target it has the role "
+              + list(extra)
+              + "; revoke it unless that is intended");
+    }
+    extra.forEach(role -> extraMembers.computeIfAbsent(role, _ -> new TreeSet<>()).add(name));
+  }
+
+  private boolean isRemovedRole(String name) {
+    return history.has(Kind.ROLE, name) && !target.roles().containsKey(name);
+  }
+
   private void planGrant(GrantMeta original) {
     // Milvus 2.3 gives this to everybody. Elanus lists the collections on which a user has a grant.
     boolean isPublic = original.role().equals(RoleMeta.PUBLIC);
@@ -127,7 +175,7 @@ final class AccessPlan {
     if (!selected.isEmpty()) {
       selectedRoles.add(original.role());
     }
-    if (foreignRoles.contains(original.role())) {
+    if (foreignRoles.contains(original.role()) || isRemovedRole(original.role())) {
       return;
     }
     for (GrantMeta grant : selected) {
@@ -136,10 +184,41 @@ final class AccessPlan {
         continue;
       }
       if (source.groups().containsKey(privilege) && !planGroup(privilege)) {
-        Grants.split(grant, source).forEach(part -> grants.put(part.key(), part));
+        boolean wasCopied = history.has(Kind.PRIVILEGE_GROUP, privilege);
+        Set<String> kept = Privileges.membersOf(privilege, wasCopied ? target : source);
+        for (GrantMeta part : Grants.split(grant, source)) {
+          if (!kept.contains(part.privilege())) {
+            report.warn(
+                Kind.GRANT,
+                Grants.describe(part),
+                "not copied: the copy of " + privilege + " lacks it");
+          } else if (!(wasCopied && target.grants().containsKey(grant.key()))) {
+            add(part);
+          }
+        }
       } else {
-        grants.put(grant.key(), grant);
+        add(grant);
       }
+    }
+  }
+
+  /// Plans a grant unless it would undo a revocation on either server.
+  private void add(GrantMeta grant) {
+    boolean isNew = !target.grants().containsKey(grant.key());
+    Set<String> extra = extraMembers.get(grant.role());
+    if (isNew && restoresRevoked.test(grant)) {
+      report.warn(
+          Kind.GRANT,
+          Grants.describe(grant),
+          "not copied again: all or part of it was revoked on the target");
+    } else if (isNew && extra != null) {
+      report.fail(
+          Kind.GRANT,
+          Grants.describe(grant),
+          "not copied: it would also apply to %s, unlike on the source; remove them and run the command again, or grant it if that is intended"
+              .formatted(list(extra)));
+    } else {
+      grants.put(grant.key(), grant);
     }
   }
 
@@ -208,7 +287,8 @@ final class AccessPlan {
             .filter(each -> Grants.matches(scope.object(), each.name()))
             .filter(_ -> !isOnUser && !Privileges.isClusterWide(grant.privilege()))
             .toList();
-    if (!opened.isEmpty() && !scope.object().equals(ANY)) {
+    boolean namesOwnDatabase = opened.contains(new Selection.Name(scope.database(), ANY));
+    if (namesOwnDatabase || (!opened.isEmpty() && !scope.object().equals(ANY))) {
       report.fail(
           Kind.GRANT, name, "not copied: %s is not a verified copy".formatted(list(opened)));
       return false;
@@ -237,6 +317,12 @@ final class AccessPlan {
   private boolean planGroup(String name) {
     PrivilegeGroupMeta group = source.groups().get(name);
     if (group == null) {
+      return false;
+    }
+    if (history.has(Kind.PRIVILEGE_GROUP, name) && !target.groups().containsKey(name)) {
+      if (clashingGroups.add(name)) {
+        report.warn(Kind.PRIVILEGE_GROUP, name, REMOVED);
+      }
       return false;
     }
     if (Privileges.isKnown(name)
@@ -268,13 +354,30 @@ final class AccessPlan {
       report.warn(Kind.USER, name, "not added to admin, which is wider than " + selection.option());
     }
     UserMeta existing = target.users().get(name);
+    boolean wasCopied = history.has(Kind.USER, name);
+    if (existing == null && wasCopied) {
+      report.warn(Kind.USER, name, REMOVED);
+      return;
+    }
+    for (String role : user.roles()) {
+      boolean isMember = existing != null && existing.roles().contains(role);
+      boolean isRevoked = isRemovedRole(role) || (!isMember && history.has(Kind.USER, name, role));
+      if (isRevoked && wanted.remove(role)) {
+        report.warn(Kind.USER, name, "not added to " + role + ": that was revoked on the target");
+      }
+    }
     if (existing != null && foreignUsers.contains(name)) {
       // Without a hash on the source, this is also how a copy looks once it has got its password.
-      if (!user.hasPassword() && isComplete(existing, user, wanted)) {
+      if ((wasCopied || !user.hasPassword()) && isComplete(existing, user, wanted)) {
         report.warn(
             Kind.USER,
             name,
-            "it already has a password and the same roles on the target, and is left alone");
+            "it has another password and the same roles on the target, and is left alone");
+      } else if (wasCopied) {
+        report.fail(
+            Kind.USER,
+            name,
+            "it has another password and other roles on the target; adjust its roles there");
       } else {
         report.fail(
             Kind.USER,
@@ -288,15 +391,9 @@ final class AccessPlan {
         report.fail(Kind.USER, name, "not added to " + role + ", which is the target's own role");
       }
     }
-    if (existing != null && !user.roles().containsAll(existing.roles())) {
-      List<String> extra =
-          existing.roles().stream().filter(role -> !user.roles().contains(role)).toList();
-      report.fail(
-          Kind.USER,
-          name,
-          "only on the target it has the role "
-              + list(extra)
-              + "; revoke it unless that is intended");
+    if (wanted.contains(RoleMeta.ADMIN) && !selection.uncopied().isEmpty()) {
+      report.warn(
+          Kind.USER, name, "as a member of admin, it also controls " + list(selection.uncopied()));
     }
     users.add(new UserMeta(name, origin.hashOf(user), user.description(), List.copyOf(wanted)));
   }
@@ -311,7 +408,13 @@ final class AccessPlan {
           Kind.ROLE,
           role.name(),
           "not copied: the target has its own role of that name; to replace it, drop it there and run the command again");
+    } else if (isRemovedRole(role.name())) {
+      report.warn(Kind.ROLE, role.name(), REMOVED);
     } else {
+      Set<String> extra = extraMembers.get(role.name());
+      if (extra != null) {
+        report.warn(Kind.ROLE, role.name(), "only on the target it has the members " + list(extra));
+      }
       roles.add(origin.copyOf(role));
       compareGrants(role.name());
     }
@@ -333,7 +436,9 @@ final class AccessPlan {
               && grant.scope().database().equals(ANY)
               && grant.scope().object().equals(ANY)
               && Privileges.PUBLIC_DEFAULTS.contains(grant.privilege());
-      if (source.grants().containsKey(grant.key())
+      // A group of the same name may allow more on the target.
+      if ((source.grants().containsKey(grant.key())
+              && !source.groups().containsKey(grant.privilege()))
           || Grants.isImplied(grant, allowed, merged)
           || selection.narrow(grant, merged).isEmpty()
           || (isDefault

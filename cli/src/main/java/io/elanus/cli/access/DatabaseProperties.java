@@ -7,6 +7,7 @@ import io.elanus.cli.client.ApiClient;
 import io.elanus.cli.client.CollectionDefinition;
 import io.elanus.cli.client.CommandException;
 import io.elanus.frontend.grpc.convert.KeyValuePairs;
+import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.proto.milvus.AlterDatabaseRequest;
 import io.elanus.wire.proto.milvus.DescribeDatabaseRequest;
 import io.elanus.wire.proto.milvus.ListResourceGroupsRequest;
@@ -15,14 +16,45 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/// Copies the properties of a database. A value that the target already has is never replaced.
+/// Copies the properties of a database. A value that the target already has is never replaced. Also
+/// keeps the [History], in a property of the target's default database.
 record DatabaseProperties(
-    ApiClient source, ApiClient target, Origin origin, Selection selection, AccessReport report) {
+    ApiClient source,
+    ApiClient target,
+    Origin origin,
+    Selection selection,
+    History history,
+    AccessReport report) {
   /// Records that the force-deny switches were copied. A team may have set one only to stop the
   /// source's writes, and a repetition must not stop the target's after they have removed it.
   private static final String MARK = CollectionDefinition.MIGRATION_STATE;
 
-  /// Throws [CommandException] if a server cannot be reached.
+  /// Adds the stored history to [#history], and returns its text. Throws [CommandException].
+  String loadHistory() {
+    String stored = read(target, DatabaseMeta.DEFAULT_NAME).getOrDefault(historyKey(), "");
+    history.addAll(stored);
+    return stored;
+  }
+
+  /// Stores the history, together with what a run for another database has stored meanwhile. Throws
+  /// [CommandException].
+  void saveHistory() {
+    String stored = loadHistory();
+    if (!stored.equals(history.encode())) {
+      replaceHistory();
+    }
+  }
+
+  /// Stores exactly [#history]. Throws [CommandException].
+  void replaceHistory() {
+    alter(DatabaseMeta.DEFAULT_NAME, Map.of(historyKey(), history.encode()), Map.of());
+  }
+
+  private String historyKey() {
+    return MARK + "." + origin.id();
+  }
+
+  /// Throws [CommandException] if a server cannot be reached, or the history cannot be stored.
   ///
   /// @param isVerified whether all its collections are, so that no limit can obstruct a later pass
   void copy(String database, boolean isVerified) {
@@ -39,7 +71,7 @@ record DatabaseProperties(
       }
       return;
     }
-    wanted.remove(MARK);
+    wanted.keySet().removeIf(key -> key.startsWith(MARK));
     Map<String, String> existing = wanted.isEmpty() ? Map.of() : read(target, database);
     Map<String, String> denials = new TreeMap<>();
     wanted.forEach((key, value) -> {
@@ -49,7 +81,8 @@ record DatabaseProperties(
         copied(database, key, value);
       } else if (!selection.collections().isEmpty()) {
         report.warn(Kind.DATABASE_PROPERTY, name, "not copied: it is wider than --collection");
-      } else if (isDenial(key, value) && origin.id().equals(existing.get(MARK))) {
+      } else if ((current == null && history.has(Kind.DATABASE_PROPERTY, database, key))
+          || (isDenial(key, value) && origin.id().equals(existing.get(MARK)))) {
         report.warn(Kind.DATABASE_PROPERTY, name, "not copied again: it was changed on the target");
       } else if (current != null) {
         fail(database, key, "the target has another value");
@@ -63,6 +96,7 @@ record DatabaseProperties(
         set(database, Map.of(key, value), Map.of());
       }
     });
+    saveHistory();
     if (selection.uncopied().stream().anyMatch(each -> each.database().equals(database))) {
       denials
           .keySet()
@@ -93,15 +127,18 @@ record DatabaseProperties(
         .allMatch(name -> name.isBlank() || groups.contains(name.strip()));
   }
 
-  private void set(String database, Map<String, String> properties, Map<String, String> marks) {
+  private void alter(String database, Map<String, String> properties, Map<String, String> marks) {
     var request =
         AlterDatabaseRequest.newBuilder()
             .setDbName(database)
             .addAllProperties(KeyValuePairs.toList(properties))
             .addAllProperties(KeyValuePairs.toList(marks))
             .build();
-    String rejection =
-        AccessMigration.rejection(() -> target.call(database, stub -> stub.alterDatabase(request)));
+    target.call(database, stub -> stub.alterDatabase(request));
+  }
+
+  private void set(String database, Map<String, String> properties, Map<String, String> marks) {
+    String rejection = AccessMigration.rejection(() -> alter(database, properties, marks));
     properties.forEach((key, value) -> {
       if (rejection == null) {
         copied(database, key, value);
@@ -118,6 +155,8 @@ record DatabaseProperties(
           Kind.DATABASE_PROPERTY,
           key + " of " + database,
           "the target denies these requests too; if it was set for the migration, drop it there");
+    } else {
+      history.add(Kind.DATABASE_PROPERTY, database, key);
     }
   }
 

@@ -99,6 +99,18 @@ final class Grants {
         });
   }
 
+  /// Returns whether two split grants allow a role some of the same requests.
+  static boolean overlap(GrantMeta a, GrantMeta b) {
+    return a.role().equals(b.role())
+        && a.privilege().equals(b.privilege())
+        && overlap(a.scope().database(), b.scope().database())
+        && overlap(a.scope().object(), b.scope().object());
+  }
+
+  private static boolean overlap(String a, String b) {
+    return matches(a, b) || matches(b, a);
+  }
+
   /// Returns whether `pattern` is `name` or the wildcard.
   static boolean matches(String pattern, String name) {
     return pattern.equals(ANY) || pattern.equals(name);

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 /// @param database the only database, or null for the whole server
 /// @param collections the only collections of that database, or none for all
 /// @param uncopied the collections of the covered databases that have failed, or that the target
-///   has besides the copies
+///   has besides the copies. For a whole server, this includes the target's own databases, each of
+///   which is also listed with the name `*`.
 /// @param aliases the collection of each alias of the copies
 record Selection(
     @Nullable String database,

@@ -2,6 +2,7 @@ package io.elanus.cli.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elanus.cli.access.AccessReport.Kind;
 import io.elanus.cli.access.AccessReport.Result;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.meta.GrantMeta;
@@ -26,6 +27,7 @@ class AccessPlanTest {
   private final Server target = new Server();
   private final Set<Selection.Name> uncopied = new LinkedHashSet<>();
   private final AccessReport report = new AccessReport();
+  private final History history = new History();
   private Origin origin = new Origin("1a", "v2.6.0");
 
   private static final class Server {
@@ -61,11 +63,32 @@ class AccessPlanTest {
   private AccessPlan.Steps plan(@Nullable String database, String... collections) {
     var aliases = Map.of(new Selection.Name("shop", "current"), "orders");
     var selection = new Selection(database, List.of(collections), uncopied, aliases);
-    return AccessPlan.of(source.meta(), target.meta(), origin, selection, report);
+    return AccessPlan.of(source.meta(), target.meta(), origin, selection, history, report);
   }
 
   private AccessPlan.Steps planAll() {
     return plan(/* database= */ null);
+  }
+
+  /// Applies the steps to the target, like a run that completes.
+  private void complete(AccessPlan.Steps steps) {
+    for (PrivilegeGroupMeta group : steps.groups()) {
+      target.groups.put(group.name(), group);
+      history.add(Kind.PRIVILEGE_GROUP, group.name());
+    }
+    for (RoleMeta role : steps.roles()) {
+      target.roles.put(role.name(), role);
+      history.add(Kind.ROLE, role.name());
+    }
+    for (GrantMeta grant : steps.grants()) {
+      target.grants.put(grant.key(), grant);
+      history.add(grant);
+    }
+    for (UserMeta user : steps.users()) {
+      target.users.put(user.name(), user);
+      history.add(Kind.USER, user.name());
+      user.roles().forEach(role -> history.add(Kind.USER, user.name(), role));
+    }
   }
 
   private static List<String> names(List<GrantMeta> grants) {
@@ -207,6 +230,94 @@ class AccessPlanTest {
         .containsExactlyInAnyOrder("Query on shop.future to app", "Search on shop.* to app");
     assertThat(reported(Result.FAILED)).containsExactly("Query on shop.theirs to app");
     assertThat(reported(Result.WARNING)).containsExactly("Search on shop.* to app");
+  }
+
+  @Test
+  void copiesNoGrantThatNamesADatabaseOfTheTarget() {
+    uncopied.add(new Selection.Name("private", "*"));
+    source.grant("app", "Query", "private", "*");
+    source.user("ann", HASH, "admin");
+
+    assertThat(planAll().grants()).isEmpty();
+    assertThat(reported(Result.FAILED)).containsExactly("Query on private.* to app");
+    assertThat(report.text()).contains("ann: as a member of admin, it also controls private.*");
+  }
+
+  @Test
+  void addsAnotherDatabaseButRestoresNothingThatWasRemoved() {
+    source.grant("team", "Query", "*", "*");
+    source.grant("dropped", "Delete", "*", "*");
+    source.grant("later", "Query", "other", "notes");
+    source.user("fired", HASH, "team");
+    source.user("moved", HASH, "team");
+    source.user("new", HASH, "later", "team");
+    source.user("newer", HASH, "later");
+    complete(plan("shop"));
+    target.users.remove("fired");
+    target.user("moved", HASH);
+    target.roles.remove("dropped");
+    target.grants.clear();
+
+    AccessPlan.Steps steps = plan("other");
+
+    assertThat(steps.users())
+        .extracting(user -> user.name() + user.roles())
+        .containsExactly("moved[]", "new[later, team]", "newer[later]");
+    assertThat(steps.roles()).extracting(RoleMeta::name).containsExactly("later", "team");
+    assertThat(names(steps.grants()))
+        .containsExactly("Query on other.notes to later", "Query on other.* to team");
+    assertThat(reported(Result.WARNING)).contains("fired", "moved", "dropped");
+    assertThat(report.isComplete()).isTrue();
+    assertThat(history.encode()).doesNotContain("fired", "team", "shop");
+  }
+
+  @Test
+  void noOtherSelectionRestoresARevokedGrant() {
+    source.grant("app", "CollectionReadOnly", "*", "*");
+    complete(plan("shop"));
+    target.grants.clear();
+
+    assertThat(plan("shop").grants()).isEmpty();
+    assertThat(plan("shop", "orders").grants()).isEmpty();
+    assertThat(planAll().grants()).isEmpty();
+    assertThat(report.text()).contains("CollectionReadOnly on *.* to app: not copied again");
+  }
+
+  @Test
+  void followsNoChangeOfACopiedGroupWithMorePrivileges() {
+    source.group("changes", "Insert", "Delete");
+    source.grant("app", "changes", "shop", "*");
+    complete(planAll());
+
+    target.group("changes", "Insert");
+    assertThat(planAll().grants()).isEmpty();
+    assertThat(reported(Result.WARNING)).contains("Delete on shop.* to app");
+
+    source.group("changes", "Delete");
+    assertThat(planAll().grants()).isEmpty();
+    assertThat(reported(Result.FAILED)).containsExactly("changes on shop.* to app");
+
+    target.grants.clear();
+    target.groups.clear();
+    assertThat(planAll().groups()).isEmpty();
+  }
+
+  @Test
+  void givesNothingToMembersThatTheSourceLacks() {
+    for (String role : List.of("a", "b", "c", "d")) {
+      source.grant(role, "Query", "*", "*");
+    }
+    source.grant("public", "Search", "other", "notes");
+    source.user("left", HASH, "a");
+    source.user("demoted", HASH, "b");
+    complete(plan("shop"));
+    source.users.remove("left");
+    source.user("demoted", HASH);
+    target.user("local", OTHER_HASH, "c");
+
+    assertThat(names(plan("other").grants())).containsExactly("Query on other.* to d");
+    assertThat(reported(Result.FAILED)).contains("left", "demoted");
+    assertThat(report.text()).contains("c: only on the target it has the members local");
   }
 
   @Test
