@@ -235,3 +235,86 @@ def test_the_last_pass_renews_rows_that_would_expire_before_their_originals(sour
     migrate(server, source.uri, name)
     write(source, name, [1], "first")
     assert migrate(server, source.uri, name, "--final")["written"] == 3
+
+
+def properties(server, name):
+    return MilvusClient(server.uri).describe_collection(name)["properties"]
+
+
+def test_a_clash_of_aliases_unlocks_no_collection(source, server):
+    first, second = create(source, range(3), **{"collection.deleteRate.max.mb": "0"}), create(source, range(3))
+    source.rest("aliases/create", collectionName=second, aliasName="clash")
+    server.rest("collections/create", collectionName="clash", dimension=2)
+    both = "--collection", second, "--final"
+    assert not migrate(server, source.uri, first, *both, status=1)["verified"] and LOCK in properties(server, first)
+
+    source.rest("collections/drop_properties", collectionName=first, propertyKeys=["collection.deleteRate.max.mb"])
+    write(source, first, [1], "second")
+    server.rest("collections/drop", collectionName="clash")
+    assert migrate(server, source.uri, first, *both)["verified"]
+    assert contents(server, first) == contents(source, first)
+
+
+def test_an_interrupted_handover_is_finished_only_by_a_comparison(source, server):
+    finished, unlocked, locked = names = [create(source, range(3)) for _ in range(3)]
+    migrate(server, source.uri, finished, "--final")
+    migrate(server, source.uri, unlocked, "--collection", locked)
+    server.rest("collections/drop_properties", collectionName=unlocked, propertyKeys=[LOCK])
+    command = "migrate", "--from", source.uri, "--final", *(f"--collection={name}" for name in names)
+    for name in names:
+        write(source, name, [1], "second")
+    assert ["in the row 1" in result.get("error", "") for result in server.json(*command, status=1)] == [True, True, False]
+    assert [row["text"] for row in contents(server, unlocked)["_default"]] == ["first"] * 3 and LOCK in properties(server, locked)
+
+    for name in names:
+        write(source, name, [1], "first")
+    assert [(result["verified"], result["skipped"]) for result in server.json(*command)] == [(True, False)] * 3
+    assert all(result["skipped"] for result in server.json(*command))
+
+
+def test_the_last_pass_notices_upserts_while_it_reads_another_collection(source, server):
+    name, other = create(source, range(1500)), create(source, range(200))
+    options = "--collection", other, "--time-field", "updated"
+    migrate(server, source.uri, name, *options)
+    source.rest("collections/flush", collectionName=name)
+    source.await_idle()
+    # Each write evades the other checks: the first is of a sealed row, and the others replace a growing one.
+    for key, time, evidence in (1400, 1400, "were replaced"), (1400, 5000, "has advanced"), (1, 1, "changed after its pass"):
+        write(source, name, [1], "first")
+        act = once(lambda key=key, time=time: write(source, name, [key], "second", updated=lambda _: time))
+        with intercepted(source, lambda query, act=act: query.collection_name == other and act(query)) as uri:
+            assert evidence in migrate(server, uri, name, *options, "--final", status=1)["error"]
+
+
+def test_an_unfinished_copy_has_the_rules_of_its_source_and_is_not_copied(source, server, tmp_path):
+    name, client = next(NAMES), MilvusClient(source.uri)
+    client.create_collection(name, dimension=2, auto_id=True, properties={"elanus.insert.onConflict": "error"})
+    client.insert(name, [{"vector": [1, 0]}])
+    migrate(server, source.uri, name)
+    assert contents(server, name) == contents(source, name)
+    assert {key: value for key, value in properties(server, name).items() if "migration" not in key} == properties(source, name)
+    assert "unfinished migration" in server.run("export", name, "--output", tmp_path / "rows.parquet", status=1).stderr
+    client.drop_collection(name)
+    assert "unfinished migration" in migrate(source, server.uri, name, status=1)["error"]
+
+
+def test_a_dynamic_key_that_a_later_field_hides_is_copied(source, server):
+    name, client = next(NAMES), MilvusClient(source.uri)
+    client.create_collection(name, dimension=2)
+    client.insert(name, [{"id": 1, "vector": [1, 0], "x": 5, "y": 6}])
+    client.add_collection_field(name, "x", DataType.INT64, nullable=True)
+    assert "the field hides the key" in server.run("migrate", "--from", source.uri, "--collection", name).stderr
+    assert migrate(server, source.uri, name, "--final")["written"] == 0
+    assert contents(server, name) == contents(source, name)
+
+
+def test_a_quota_that_stops_the_sources_writes_is_set_at_the_handover(source, server):
+    quota = "collection.insertRate.max.mb"
+    followed, created = create(source, [1]), create(source, [1])
+    migrate(server, source.uri, followed)
+    write(source, followed, [2], "second")
+    for name in followed, created:
+        source.rest("collections/alter_properties", collectionName=name, properties={quota: "0"})
+    warnings = server.run("migrate", "--from", source.uri, "--collection", followed, "--collection", created, "--final").stderr
+    assert warnings.count(f"{quota} is 0") == 2
+    assert all(contents(server, name) == contents(source, name) and properties(server, name)[quota] == "0" for name in (followed, created))

@@ -108,6 +108,9 @@ record DefinitionFollower(RemoteCollection target, CollectionDefinition source) 
   }
 
   private void followProperty(String key) {
+    if (source.quotaKeys().contains(key)) {
+      return; // It is set at the handover, because it would limit the passes.
+    }
     target.release(); // Some properties cannot change while it is loaded.
     target.resetProperties(Set.of(key), source);
   }

@@ -56,6 +56,7 @@ final class ExportCommand implements Command {
   public boolean run(Invocation invocation) {
     RemoteCollection collection = invocation.collection(invocation.argument(0));
     CollectionDefinition definition = collection.describe();
+    definition.checkComplete();
     Path file = Path.of(invocation.option("output", collection.name() + ".parquet"));
     if (!file.toString().toLowerCase(Locale.ROOT).endsWith(".parquet")) {
       throw new UsageException("the file has the Parquet format, so --output must end in .parquet");

@@ -54,9 +54,22 @@ final class KeySpool implements AutoCloseable {
     return size;
   }
 
-  /// Passes all keys to `action`, in batches of one partition that fit into a filter, and forgets
-  /// them. The action must not add to this spool.
+  /// Like [#forEach], but forgets the keys.
   void drain(BiConsumer<String, List<String>> action) {
+    forEach((partition, keys) -> {
+      size -= keys.size();
+      action.accept(partition, keys);
+    });
+    try {
+      file.truncate(0);
+    } catch (IOException e) {
+      throw failure(e);
+    }
+  }
+
+  /// Passes all keys to `action`, in batches of one partition that fit into a filter. The action
+  /// must not add to this spool.
+  void forEach(BiConsumer<String, List<String>> action) {
     try {
       writer.flush();
       BufferedReader lines =
@@ -70,10 +83,8 @@ final class KeySpool implements AutoCloseable {
           keys.add(lines.readLine());
           chars += keys.getLast().length();
         }
-        size -= keys.size();
         action.accept(partition, keys);
       }
-      file.truncate(0);
     } catch (IOException e) {
       throw failure(e);
     }

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.JsonNodeFactory;
@@ -82,7 +83,7 @@ final class MigrateCommand implements Command {
             invocation.has("merge-duplicates"),
             invocation.option("time-field"));
     ArrayNode results = JsonNodeFactory.instance.arrayNode();
-    List<Handover> handovers = new ArrayList<>();
+    List<Member> members = new ArrayList<>();
     for (String database : databases) {
       List<String> existing = collections(source, database);
       List<String> names =
@@ -107,26 +108,18 @@ final class MigrateCommand implements Command {
                       new RemoteCollection(target, database, name),
                       invocation.terminal(),
                       options);
-              Migration.Result pass = migration.run();
-              describe(pass, options, result);
-              if (options.isFinal() && !pass.isSkipped()) {
-                handovers.add(new Handover(migration, pass, result));
-              }
+              members.add(new Member(migration, result));
+              describe(migration.run(), options.isFinal(), result);
             });
       }
     }
     if (!results.isEmpty() && !invocation.has("collection")) {
       reportDropped(source, target, invocation);
     }
-    if (handovers.size() > 1) {
-      handovers.forEach(
-          each -> attempt(each.result(), invocation.terminal(), each.migration()::confirm));
+    if (options.isFinal()) {
+      handOver(members, results, invocation.terminal());
     }
-    // All or none, because the writes to the source resume if the last pass fails, and a finished
-    // collection could no longer follow them.
-    if (succeeded(results)) {
-      handovers.forEach(each -> each.run(invocation.terminal()));
-    }
+    members.forEach(each -> each.migration().close());
     AccessReport access = copyAccess(invocation, source, target, databases, results);
     invocation
         .terminal()
@@ -135,12 +128,43 @@ final class MigrateCommand implements Command {
     return succeeded(results) && access.isComplete();
   }
 
-  /// A migration whose last pass has succeeded, and its entry in the command's result.
-  private record Handover(Migration migration, Migration.Result pass, ObjectNode result) {
-    void run(Terminal terminal) {
-      attempt(result, terminal, () -> migration.finish(pass));
-      result.put("verified", !result.has("error"));
+  /// A migration, and its entry in the command's result.
+  private record Member(Migration migration, ObjectNode result) {}
+
+  /// Finishes all collections or none, because the writes to the source resume if the last pass
+  /// fails, and an unlocked collection could no longer follow them. Each step therefore begins only
+  /// after the previous one has succeeded for all.
+  private static void handOver(List<Member> members, ArrayNode results, Terminal terminal) {
+    if (members.stream().anyMatch(each -> each.migration().wasUnlocked())) {
+      // The finished ones may be from the same interrupted handover.
+      forEach(
+          members.stream().filter(MigrateCommand::isSkipped).toList(),
+          terminal,
+          each -> describe(each.migration().verify(), /* isFinal= */ true, each.result()));
     }
+    List<Member> compared = members.stream().filter(each -> !isSkipped(each)).toList();
+    List<Consumer<Migration>> steps =
+        List.of(
+            compared.size() > 1 ? Migration::confirm : _ -> {},
+            Migration::prepare,
+            Migration::unlock,
+            Migration::finish);
+    for (Consumer<Migration> step : steps) {
+      if (succeeded(results)) {
+        forEach(compared, terminal, each -> step.accept(each.migration()));
+      }
+    }
+    if (succeeded(results)) {
+      compared.forEach(each -> each.result().put("verified", true));
+    }
+  }
+
+  private static boolean isSkipped(Member member) {
+    return member.result().path("skipped").asBoolean(false);
+  }
+
+  private static void forEach(List<Member> members, Terminal terminal, Consumer<Member> step) {
+    members.forEach(each -> attempt(each.result(), terminal, () -> step.accept(each)));
   }
 
   private static void attempt(ObjectNode result, Terminal terminal, Runnable step) {
@@ -161,19 +185,19 @@ final class MigrateCommand implements Command {
     return !results.isEmpty() && results.valueStream().noneMatch(result -> result.has("error"));
   }
 
-  private static void describe(
-      Migration.Result pass, Migration.Options options, ObjectNode result) {
+  private static void describe(Migration.Result pass, boolean isFinal, ObjectNode result) {
     result
         .put("rows", pass.outcome().rows())
         .put("written", pass.written())
         .put("deleted", pass.deleted())
         .put("verified", pass.isSkipped())
         .put("skipped", pass.isSkipped());
+    result.remove(List.of("timeField", "comparedByTime"));
     if (pass.outcome().timeField() != null) {
       result.put("timeField", pass.outcome().timeField());
       result.put("comparedByTime", pass.outcome().trusted());
     }
-    if (!options.isFinal()) {
+    if (!isFinal) {
       result.put("lastPassSeconds", pass.lastPass().toMillis() / 1000.0);
     }
   }

@@ -12,10 +12,10 @@ import io.elanus.wire.meta.MigrationLock;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// Migrates one collection, in any number of passes and a last one.
@@ -25,13 +25,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// - *Locked*: it has a [MigrationLock] from its creation on, and so holds only what passes have
 ///   written. Each command takes the lock over, which stops an earlier one.
-/// - *Finished*: the last pass has verified it, and [#finish] has handed it to the applications.
-/// - *Abandoned*: somebody has removed the lock.
+/// - *Unlocked*: somebody has removed the lock, or a command was interrupted after [#unlock].
+///   Either side may have been written since, so only a comparison can finish it.
+/// - *Finished*: a last pass has verified and unlocked it and all other collections of its command.
 ///
 /// Only a locked target is ever changed.
 ///
 /// Not thread-safe.
-final class Migration {
+final class Migration implements AutoCloseable {
   /// The usual time of the checks and the handover, which only the last pass has.
   private static final Duration LAST_PASS_OVERHEAD = Duration.ofSeconds(1);
 
@@ -67,26 +68,41 @@ final class Migration {
 
   private final RemoteCollection source;
   private final RemoteCollection target;
+  private final RemoteCollection unlockedTarget;
   private final Terminal terminal;
   private final Options options;
   private final CollectionDefinition definition;
   private final RowScanner originals;
   private final long sourceId;
   private final String holder = Long.toHexString(new SecureRandom().nextLong());
+  private final KeySpool sample;
   private long sourceRows;
+  private long sealedRows;
+
+  /// The filter for the rows that are later than all those of the last pass, if that is known.
+  private @Nullable String laterRows;
+
+  /// Null until the last pass has succeeded.
+  private @Nullable Outcome verified;
+
+  private boolean isReadOnly;
+  private boolean wasUnlocked;
 
   Migration(RemoteCollection source, RemoteCollection target, Terminal terminal, Options options) {
     this.source = source;
     this.target = target.lockedBy(holder);
+    this.unlockedTarget = target;
     this.terminal = terminal;
     this.options = options;
     this.definition = source.describe();
     this.originals = new RowScanner(source, definition);
     this.sourceId = definition.description().getCollectionID();
+    this.sample = new KeySpool();
   }
 
   /// Runs a pass unless the migration is finished, or throws [CommandException].
   Result run() {
+    definition.checkComplete();
     CollectionDefinition existing = target.exists() ? target.describe() : null;
     State state = existing == null ? null : stateOf(existing);
     String earlierHolder =
@@ -101,8 +117,12 @@ final class Migration {
           /* isSkipped= */ true);
     }
     if (state != null && earlierHolder == null) {
+      wasUnlocked = true;
+      if (options.isFinal()) {
+        return verify();
+      }
       throw new CommandException(
-          "the target has lost its property %s, so applications may have written to it; to copy it again, drop or rename it"
+          "the target has lost its property %s, so applications may have written to it; to copy it again, drop or rename it, or compare it with --final"
               .formatted(MigrationLock.PROPERTY));
     }
     checkSameCollection(source, definition);
@@ -122,45 +142,112 @@ final class Migration {
     return options.isFinal() ? runLastPass(timeField, earlier) : runPass(timeField, earlier);
   }
 
+  /// Returns whether [#run] has found the target unlocked, but not finished.
+  boolean wasUnlocked() {
+    return wasUnlocked;
+  }
+
+  /// Runs a last pass that only compares, for a target that has no lock.
+  Result verify() {
+    isReadOnly = true;
+    CollectionDefinition existing = target.describe();
+    if (!stateOf(existing).digests().equals(DefinitionFollower.digests(definition))
+        || !existing.scanUnits().equals(definition.scanUnits())) {
+      throw diverged("its definition");
+    }
+    checkSameCollection(source, definition);
+    originals.reopen();
+    return runLastPass(/* timeField= */ null, /* earlier= */ null);
+  }
+
+  static CommandException diverged(String part) {
+    return new CommandException(
+        "the copy differs from the source in %s, and is left alone because applications may have written to it; to copy it again, drop or rename it, or omit it by naming the others with --collection"
+            .formatted(part));
+  }
+
   /// Takes the lock and updates the definition. Returns [State#latest] if it is still valid.
   private TimeField.@Nullable Latest takeOver(String earlierHolder, State state) {
     // In the name of the earlier holder, which fails if the lock has changed since it was read.
     target.lockedBy(earlierHolder).setProperties(Map.of(MigrationLock.PROPERTY, holder));
+    // A handover that has failed may have set quotas.
+    List<String> quotas =
+        target.describe().quotaKeys().stream()
+            .filter(key -> state.digests().containsKey("property " + key))
+            .toList();
+    if (!quotas.isEmpty()) {
+      target.dropProperties(quotas);
+    }
     boolean fieldsChanged = new DefinitionFollower(target, definition).follow(state.digests());
     TimeField.Latest latest = fieldsChanged ? null : state.latest();
-    target.setProperties(propertiesOfCopy(latest));
+    save(latest);
     return latest;
   }
 
-  /// Fails if the source's row count has changed since a [#run] that was the last pass.
+  /// Fails if the source was noticeably written after a last pass.
   void confirm() {
-    long counted = source.count("");
-    if (hasChanged(sourceRows, counted)) {
+    originals.reopen();
+    if (hasChanged(sourceRows, originals.countRows("", ""))) {
       throw stillWritten("its row count has changed after its pass");
     }
+    try (MigrationPass pass = newPass()) {
+      checkNotReplaced();
+      if (pass.sampleHasChanged()) {
+        throw stillWritten("rows have changed after its pass");
+      }
+    }
+    checkSameDefinition();
   }
 
-  /// Hands the target to the applications, after a [#run] that was the last pass.
-  void finish(Result result) {
+  /// Creates the aliases and sets the quotas after a last pass. The target keeps its lock, so later
+  /// passes can still follow if this fails for any collection.
+  void prepare() {
     for (String alias : definition.description().getAliasesList()) {
       target.client().rest("aliases/create", target.request().put("aliasName", alias));
     }
-    target.resetProperties(definition.copyProperties().keySet(), definition);
-    save(/* latest= */ null, result.outcome());
-    target.dropProperties(List.of(MigrationLock.PROPERTY));
+    (isReadOnly ? unlockedTarget : target).resetProperties(definition.quotaKeys(), definition);
+    Map<String, String> properties = definition.properties();
+    for (String key : definition.quotaKeys()) {
+      if (!key.contains(".min.") && properties.getOrDefault(key, "").matches("0+(\\.0*)?")) {
+        terminal.note(
+            "warning: %s is 0, which denies requests to %s on the target too; drop that property before you switch"
+                .formatted(key, target));
+      }
+    }
+  }
+
+  /// Lets applications write, after [#prepare].
+  void unlock() {
+    if (!isReadOnly) {
+      target.dropProperties(List.of(MigrationLock.PROPERTY));
+    }
+  }
+
+  /// Makes later commands skip the collection, once all collections are unlocked.
+  void finish() {
+    unlockedTarget.setProperties(
+        Map.of(CollectionDefinition.MIGRATION_STATE, encode(/* latest= */ null, verified)));
+  }
+
+  @Override
+  public void close() {
+    sample.close();
   }
 
   private void create() {
     new ServerModels(target.client(), terminal, /* isDryRun= */ false)
         .installFor(definition.schema());
-    target.create(definition, propertiesOfCopy(/* latest= */ null));
+    target.create(
+        definition.withoutProperties(definition.quotaKeys()),
+        Map.of(
+            CollectionDefinition.MIGRATION_STATE,
+            encode(/* latest= */ null, /* outcome= */ null),
+            MigrationLock.PROPERTY,
+            holder));
   }
 
-  private Map<String, String> propertiesOfCopy(TimeField.@Nullable Latest latest) {
-    Map<String, String> properties = new TreeMap<>(definition.copyProperties());
-    properties.put(CollectionDefinition.MIGRATION_STATE, encode(latest, /* outcome= */ null));
-    properties.put(MigrationLock.PROPERTY, holder);
-    return properties;
+  private MigrationPass newPass() {
+    return new MigrationPass(source, originals, target, definition, terminal, sample, isReadOnly);
   }
 
   private @Nullable TimeField findTimeField() {
@@ -180,7 +267,7 @@ final class Migration {
             ? earlier
             : timeField.findLatest(originals, definition.schema().primaryKey().name());
     Duration scanOfTimes = since(begin);
-    try (MigrationPass pass = new MigrationPass(source, originals, target, definition, terminal)) {
+    try (MigrationPass pass = newPass()) {
       compare(pass, counted, timeField, earlier);
       originals.reopen();
       removeExtras(pass);
@@ -191,9 +278,13 @@ final class Migration {
           && counted == originals.countRows("", "")) {
         terminal.note("warning: " + source + ": " + duplicates(counted, counts.rows()));
       }
-      save(latest, /* outcome= */ null);
+      save(latest);
       target.buildIndexes(terminal);
-      Duration lastPass = renewsRows() ? elapsed : elapsed.minus(counts.writing());
+      // The writes have hidden reads of the source, which the last pass needs nevertheless.
+      Duration lastPass =
+          renewsRows()
+              ? elapsed
+              : Collections.max(List.of(elapsed.minus(counts.writing()), counts.reading()));
       if (timeField != null) {
         // It scans the times of both sides, and the keys of the target for restoreOrder.
         lastPass = scanOfTimes.multipliedBy(definition.partitions().size() < 2 ? 2 : 3);
@@ -203,16 +294,15 @@ final class Migration {
   }
 
   private Result runLastPass(@Nullable TimeField timeField, TimeField.@Nullable Latest earlier) {
-    long sealed = originals.countSealedRows();
+    sealedRows = originals.countSealedRows();
     long before = originals.countRows("", "");
-    try (MigrationPass pass = new MigrationPass(source, originals, target, definition, terminal)) {
+    try (MigrationPass pass = newPass()) {
       compare(pass, before, timeField, earlier);
       long rows = pass.counts().rows();
       originals.reopen();
-      checkCounts(pass, before, sealed);
-      if (timeField != null && pass.hasLaterTime(timeField)) {
-        throw stillWritten("its latest " + timeField.name() + " has advanced");
-      }
+      String latest = pass.latestTime();
+      laterRows = timeField == null || latest == null ? null : timeField.after(latest);
+      checkCounts(pass, before);
       if (pass.sampleHasChanged()) {
         throw stillWritten(
             timeField == null || pass.counts().trusted() == 0
@@ -229,7 +319,9 @@ final class Migration {
       }
       restoreOrder(stored);
       checkSameDefinition();
-      return result(pass.counts(), timeField, Duration.ZERO);
+      Result result = result(pass.counts(), timeField, Duration.ZERO);
+      verified = result.outcome();
+      return result;
     }
   }
 
@@ -242,7 +334,7 @@ final class Migration {
     if (timeField != null && earlier != null && earlier.field().equals(timeField.name())) {
       pass.compareTimes(total, timeField, earlier);
     } else {
-      pass.compareRows(total, options.isFinal() && renewsRows());
+      pass.compareRows(total, options.isFinal() && !isReadOnly && renewsRows());
     }
   }
 
@@ -282,16 +374,16 @@ final class Migration {
   }
 
   /// Fails unless the source's counts are as they were `before` the pass, and as its scan found.
-  private void checkCounts(MigrationPass pass, long before, long sealedBefore) {
+  private void checkCounts(MigrationPass pass, long before) {
     long rows = pass.counts().rows();
     sourceRows = originals.countRows("", "");
     if (hasChanged(before, sourceRows)) {
       throw stillWritten("its row count has changed from %d to %d".formatted(before, sourceRows));
     }
-    if (!definition.hasTimeToLive()
-        && (rows > before || originals.countSealedRows() < sealedBefore)) {
+    if (!definition.hasTimeToLive() && rows > before) {
       throw stillWritten("rows were replaced during the pass");
     }
+    checkNotReplaced();
     if (sourceRows > rows && pass.hasEndedEarly()) {
       throw new CommandException(
           "the source has returned only %d of its %d rows; run the command again"
@@ -303,6 +395,18 @@ final class Migration {
     if (sourceRows > rows) {
       terminal.note(
           "%s counts %d rows, of which its queries return %d".formatted(source, sourceRows, rows));
+    }
+  }
+
+  /// Fails if the source has fewer sealed rows than at the previous count, or a later time.
+  private void checkNotReplaced() {
+    long earlier = sealedRows;
+    sealedRows = originals.countSealedRows();
+    if (sealedRows < earlier && !definition.hasTimeToLive()) {
+      throw stillWritten("rows were replaced during the pass");
+    }
+    if (laterRows != null && originals.countRows("", laterRows) > 0) {
+      throw stillWritten("its latest " + options.timeField() + " has advanced");
     }
   }
 
@@ -376,7 +480,8 @@ final class Migration {
   /// those partitions returns the newest. The target has one row per key and partition, so it tells
   /// whether there are any without another read of the source.
   private void restoreOrder(long stored) {
-    if (definition.partitions().size() < 2
+    if (isReadOnly
+        || definition.partitions().size() < 2
         || new RowScanner(target, definition).keysOnly().countKeys("", "") >= stored) {
       return;
     }
@@ -393,8 +498,9 @@ final class Migration {
     return Duration.ofNanos(terminal.clock().nanoTime() - nanos);
   }
 
-  private void save(TimeField.@Nullable Latest latest, @Nullable Outcome outcome) {
-    target.setProperties(Map.of(CollectionDefinition.MIGRATION_STATE, encode(latest, outcome)));
+  private void save(TimeField.@Nullable Latest latest) {
+    target.setProperties(
+        Map.of(CollectionDefinition.MIGRATION_STATE, encode(latest, /* outcome= */ null)));
   }
 
   private String encode(TimeField.@Nullable Latest latest, @Nullable Outcome outcome) {

@@ -12,6 +12,7 @@ import io.elanus.cli.client.RemoteCollection;
 import io.elanus.cli.client.RowScanner;
 import io.elanus.cli.terminal.Progress;
 import io.elanus.cli.terminal.Terminal;
+import io.elanus.common.ingest.JsonText;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -23,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -49,7 +51,9 @@ final class MigrationPass implements AutoCloseable {
   /// @param rows the rows that the source returned
   /// @param trusted those of them that were compared only by their time
   /// @param writing the time that was spent on writes
-  record Counts(long rows, long trusted, long written, long deleted, Duration writing) {}
+  /// @param reading the time that was spent on reading ahead in the source, also during writes
+  record Counts(
+      long rows, long trusted, long written, long deleted, Duration writing, Duration reading) {}
 
   /// Tells whether a row of one page equals a row of another.
   private interface RowEquality {
@@ -69,7 +73,9 @@ final class MigrationPass implements AutoCloseable {
       new SystemThreads("migrate", (_, fault) -> fault.printStackTrace());
   private final KeySpool suspects = new KeySpool();
   private final KeySpool extras = new KeySpool();
-  private final KeySpool sample = new KeySpool();
+  private final KeySpool sample;
+  private final boolean isReadOnly;
+  private final AtomicLong readingNanos = new AtomicLong();
 
   /// The last key that the source has returned, by partition.
   private final Map<String, String> lastKeys = new HashMap<>();
@@ -80,15 +86,23 @@ final class MigrationPass implements AutoCloseable {
   private long deleted;
   private long writingNanos;
   private @Nullable String latestTime;
+  private boolean hasHiddenKeys;
 
   /// Creates a pass that reads the source with `originals`. The caller reopens that scanner after
   /// the comparison, so that the later steps see what has been written meanwhile.
+  ///
+  /// @param sample receives the keys for [#sampleHasChanged], and outlives the pass
+  /// @param isReadOnly whether a row that differs is an error instead of being written or deleted
   MigrationPass(
       RemoteCollection source,
       RowScanner originals,
       RemoteCollection target,
       CollectionDefinition definition,
-      Terminal terminal) {
+      Terminal terminal,
+      KeySpool sample,
+      boolean isReadOnly) {
+    this.sample = sample;
+    this.isReadOnly = isReadOnly;
     this.source = source;
     this.target = target;
     this.definition = definition;
@@ -101,7 +115,13 @@ final class MigrationPass implements AutoCloseable {
   }
 
   Counts counts() {
-    return new Counts(rows, trusted, written, deleted, Duration.ofNanos(writingNanos));
+    return new Counts(
+        rows,
+        trusted,
+        written,
+        deleted,
+        Duration.ofNanos(writingNanos),
+        Duration.ofNanos(readingNanos.get()));
   }
 
   /// Reads all values of about `total` rows, and writes the rows that differ.
@@ -191,6 +211,7 @@ final class MigrationPass implements AutoCloseable {
       });
       Migration.checkSameCollection(source, definition);
       confirmed.drain((partition, keys) -> {
+        checkWritable(keys.getFirst());
         target.delete(partition, Page.keyFilter(key, keys));
         deleted += keys.size();
       });
@@ -203,7 +224,7 @@ final class MigrationPass implements AutoCloseable {
   boolean sampleHasChanged() {
     AtomicBoolean hasChanged = new AtomicBoolean();
     copies.refresh();
-    sample.drain((partition, keys) ->
+    sample.forEach((partition, keys) ->
         join(
             new Join(originals, copies, partition, Page.keyFilter(key, keys)),
             this::sameValues,
@@ -218,9 +239,9 @@ final class MigrationPass implements AutoCloseable {
         .anyMatch(each -> originals.countRows(each, originals.keysAfter(lastKeys.get(each))) > 0);
   }
 
-  /// Returns whether the source has a later time than any that [#compareTimes] has read.
-  boolean hasLaterTime(TimeField field) {
-    return latestTime != null && originals.countRows("", field.after(latestTime)) > 0;
+  /// Returns the latest time that [#compareTimes] has read.
+  @Nullable String latestTime() {
+    return latestTime;
   }
 
   /// The two sides of a join, and the rows that it covers.
@@ -241,9 +262,12 @@ final class MigrationPass implements AutoCloseable {
       CompletableFuture<Optional<Page>> next =
           Futures.submit(
               threads.blocking("source"),
-              () ->
-                  Optional.ofNullable(
-                      join.originals().next(join.partition(), last, join.filter())));
+              () -> {
+                long start = terminal.clock().nanoTime();
+                Page following = join.originals().next(join.partition(), last, join.filter());
+                readingNanos.addAndGet(terminal.clock().nanoTime() - start);
+                return Optional.ofNullable(following);
+              });
       onPage.accept(page, match(join, page, after, equality, onExtra));
       after = last;
       try {
@@ -348,6 +372,7 @@ final class MigrationPass implements AutoCloseable {
     if (page.rows() == 0) {
       return;
     }
+    checkWritable(page.key(0));
     String keys = page.keyFilter(key);
     long start = terminal.clock().nanoTime();
     if (copies.countRows(partition, keys) > 0) {
@@ -355,6 +380,7 @@ final class MigrationPass implements AutoCloseable {
     }
     target.insert(partition, page.columns(), page.rows());
     writingNanos += terminal.clock().nanoTime() - start;
+    warnOfHiddenKeys(page);
     addToSample(partition, page, written);
     written += page.rows();
 
@@ -373,11 +399,33 @@ final class MigrationPass implements AutoCloseable {
     }
   }
 
+  private void checkWritable(String differingKey) {
+    if (isReadOnly) {
+      throw Migration.diverged("the row " + differingKey);
+    }
+  }
+
+  /// Warns once of written rows that have a dynamic key with the name of a field.
+  private void warnOfHiddenKeys(Page page) {
+    if (hasHiddenKeys || !page.has(CollectionSchema.DYNAMIC_FIELD)) {
+      return;
+    }
+    Column values = page.column(CollectionSchema.DYNAMIC_FIELD);
+    for (int row = 0; row < page.rows() && !hasHiddenKeys; row++) {
+      if (!values.isNull(row)
+          && JsonText.findDynamicFieldError(values.bytesAt(row), schema) != null) {
+        hasHiddenKeys = true;
+        terminal.note(
+            "warning: rows of %s, such as %s, have a dynamic key with the name of a field; both values are copied, and the field hides the key"
+                .formatted(source, page.key(row)));
+      }
+    }
+  }
+
   @Override
   public void close() {
     threads.close();
     suspects.close();
     extras.close();
-    sample.close();
   }
 }

@@ -153,6 +153,15 @@ public record CollectionDefinition(
     return partitions.isEmpty() ? List.of("") : partitions.stream().sorted().toList();
   }
 
+  /// Throws [CommandException] if the collection is locked by a migration, and so may lack rows.
+  public void checkComplete() {
+    if (properties().containsKey(MigrationLock.PROPERTY)) {
+      throw new CommandException(
+          "%s is the copy of an unfinished migration and may lack rows; finish that with --final, or accept it as it is by dropping its property %s"
+              .formatted(description.getSchema().getName(), MigrationLock.PROPERTY));
+    }
+  }
+
   /// Returns whether rows expire.
   public boolean hasTimeToLive() {
     return PropertyKeys.ttlMs(properties()) > 0 || properties().containsKey(PropertyKeys.TTL_FIELD);

@@ -57,6 +57,17 @@ public final class RowAssembler {
         rows);
   }
 
+  /// Returns an assembler of rows that another collection has stored. They may have the outputs of
+  /// functions, and dynamic keys with the names of fields that were added later.
+  public static RowAssembler ofStored(
+      CollectionMeta collection, List<NamedColumn> columns, int rows) {
+    CollectionSchema schema = collection.schema();
+    RowAssembler assembler =
+        new RowAssembler(schema, collection.zone(), /* allowOutputs= */ true, columns, rows);
+    assembler.allowStoredDynamicKeys(schema.nextVersion(List.of(), List.of(), List.of()));
+    return assembler;
+  }
+
   /// Throws what an insert of `columns` would, except that it accepts the outputs of functions.
   public static void validate(CollectionSchema schema, List<NamedColumn> columns, int rows) {
     RowAssembler assembler =
@@ -142,10 +153,15 @@ public final class RowAssembler {
   /// Validates the client's dynamic keys now, so that stored ones can be merged in afterwards: a
   /// stored key may have the name of a field that was added later.
   public void allowStoredDynamicKeys() {
+    allowStoredDynamicKeys(schema);
+  }
+
+  /// Rejects only the keys that have the name of a field or struct of `reservedNames`.
+  private void allowStoredDynamicKeys(CollectionSchema reservedNames) {
     FieldSchema field = schema.field(CollectionSchema.DYNAMIC_FIELD);
     Column column = field == null ? null : column(field);
     if (field != null && column != null) {
-      ColumnValidator.check(field, column, schema);
+      ColumnValidator.check(field, column, reservedNames);
     }
     storedDynamicKeys = true;
   }

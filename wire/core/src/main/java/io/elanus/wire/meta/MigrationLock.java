@@ -8,6 +8,9 @@ import io.elanus.base.error.ErrorCode;
 /// run in turn may change only a collection whose lock it holds, so one that was overtaken cannot
 /// damage the work of its successor or of applications.
 ///
+/// The run inserts rows as its source has stored them. The rules for generated keys, function
+/// outputs, conflicts and dynamic keys do not apply to it, so it need not change any property.
+///
 /// A run identifies itself by its request ids. This prevents mistakes, and is not access control.
 public final class MigrationLock {
   /// The collection property whose value is the holder of the lock.
@@ -22,6 +25,12 @@ public final class MigrationLock {
     return REQUEST_PREFIX + holder + "/";
   }
 
+  /// Returns whether the request is from the run that holds the lock.
+  public static boolean isHolder(CollectionMeta collection, String requestId) {
+    String holder = collection.options().properties().get(PROPERTY);
+    return holder != null && requestId.startsWith(requestPrefix(holder));
+  }
+
   /// Throws QUOTA_EXCEEDED, like other denied writes, unless the request may change the rows.
   public static void checkWrite(CollectionMeta collection, String requestId) {
     if (requestId.startsWith(REQUEST_PREFIX)) {
@@ -29,16 +38,14 @@ public final class MigrationLock {
     } else if (collection.options().properties().containsKey(PROPERTY)) {
       throw DbException.withMessageSuffix(
           ErrorCode.QUOTA_EXCEEDED,
-          "collection %s is read-only while it is being migrated; finish with 'elanus migrate --final', or abandon the migration by dropping the property %s"
+          "collection %s is read-only while it is being migrated, and so is a restored copy of it; finish with 'elanus migrate --final', or make it writable as it is by dropping its property %s"
               .formatted(collection.name(), PROPERTY));
     }
   }
 
   /// Throws QUOTA_EXCEEDED if the request is from a run that does not hold the lock.
   public static void checkNotOvertaken(CollectionMeta collection, String requestId) {
-    String holder = collection.options().properties().get(PROPERTY);
-    if (requestId.startsWith(REQUEST_PREFIX)
-        && (holder == null || !requestId.startsWith(requestPrefix(holder)))) {
+    if (requestId.startsWith(REQUEST_PREFIX) && !isHolder(collection, requestId)) {
       throw DbException.withExactMessage(
           ErrorCode.QUOTA_EXCEEDED,
           "another command has taken over its migration, or the migration was abandoned");

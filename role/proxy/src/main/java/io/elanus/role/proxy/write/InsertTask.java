@@ -16,6 +16,7 @@ import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.role.proxy.validation.NameValidator;
+import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import java.util.Arrays;
@@ -73,11 +74,15 @@ public final class InsertTask {
 
   private CompletableFuture<WriteResponse> insert(
       WalWriter.Write write, CachedCollection collection, WriteRequest.Insert request) {
-    RowAssembler rows = new RowAssembler(collection.meta(), request.columns(), request.rowCount());
+    boolean isCopy = MigrationLock.isHolder(collection.meta(), write.context().requestId());
+    RowAssembler rows =
+        isCopy
+            ? RowAssembler.ofStored(collection.meta(), request.columns(), request.rowCount())
+            : new RowAssembler(collection.meta(), request.columns(), request.rowCount());
     FieldSchema key = collection.primaryKey();
     boolean generate = key.isAutoId();
     if (generate && rows.has(key)) {
-      if (!collection.isEnabled(PropertyKeys.ALLOW_INSERT_AUTO_ID)) {
+      if (!isCopy && !collection.isEnabled(PropertyKeys.ALLOW_INSERT_AUTO_ID)) {
         // Milvus reports a supplied auto-id key as one column too many.
         int fields = collection.schema().fields().size();
         throw DbException.invalid("more fieldData has pass in", fields, fields + 1);
@@ -92,7 +97,8 @@ public final class InsertTask {
         generate
             ? WriteSteps.generateKeys(write, collection, rows)
             : CompletableFuture.completedFuture(null);
-    if (collection.writePolicy().hasUniqueKeys()
+    if (!isCopy
+        && collection.writePolicy().hasUniqueKeys()
         && (!generate || collection.isEnabled(PropertyKeys.ALLOW_INSERT_AUTO_ID))) {
       return generated.thenCompose(_ -> insertUnique(write, collection, partition, rows));
     }
