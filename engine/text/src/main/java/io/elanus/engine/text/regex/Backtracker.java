@@ -61,6 +61,7 @@ final class Backtracker {
   /// Searches `term`. The search can be cancelled through the current [WorkScope].
   static Result find(Program program, String term) {
     Backtracker search = new Backtracker(program, term);
+    search.cancellation.check();
     long visitedBytes = search.visited == null ? 0 : search.visited.size() / Byte.SIZE;
     long workingBytes =
         term.length() <= SHORT_TEXT_CHARS ? 0 : visitedBytes + 2L * Long.BYTES * search.maxEntries;
@@ -83,6 +84,9 @@ final class Backtracker {
       switch (program.code[pc]) {
         case Program.CharSet set -> {
           stepsLeft -= set.cost() - 1;
+          if (stepsLeft < 0) {
+            return GAVE_UP;
+          }
           position =
               (at(position) >= 0 && set.members().test(at(position))) ? position + 1 : FAILED;
         }

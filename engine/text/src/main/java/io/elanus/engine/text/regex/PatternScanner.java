@@ -4,8 +4,12 @@ import com.google.re2j.PatternSyntaxException;
 import io.elanus.engine.text.regex.Program.CharSet;
 import io.elanus.engine.text.token.CharClasses;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -206,6 +210,11 @@ final class PatternScanner {
     while ((isFirst && items.isEmpty()) || !(isAt("]") || isAt("&&") || isAt("--") || isAt("~~"))) {
       items.add(classItem());
     }
+    List<Range> ranges = new ArrayList<>();
+    items.removeIf(item -> item.members() instanceof Range range && ranges.add(range));
+    if (!ranges.isEmpty()) {
+      items.add(new CharSet(anyOf(ranges), 1));
+    }
     IntPredicate[] tests = items.stream().map(CharSet::members).toArray(IntPredicate[]::new);
     return new CharSet(
         c -> {
@@ -217,6 +226,27 @@ final class PatternScanner {
           return false;
         },
         Math.max(1, items.stream().mapToInt(CharSet::cost).sum()));
+  }
+
+  private record Range(int low, int high) implements IntPredicate {
+    @Override
+    public boolean test(int c) {
+      return c >= low && c <= high;
+    }
+  }
+
+  /// Returns a binary search, so that a list of thousands of characters costs one step.
+  private static IntPredicate anyOf(List<Range> ranges) {
+    NavigableMap<Integer, Integer> ends = new TreeMap<>();
+    int end = -1;
+    for (Range range : ranges.stream().sorted(Comparator.comparingInt(Range::low)).toList()) {
+      end = Math.max(end, range.high);
+      ends.put(range.low, end);
+    }
+    return c -> {
+      Map.Entry<Integer, Integer> before = ends.floorEntry(c);
+      return before != null && c <= before.getValue();
+    };
   }
 
   private CharSet classItem() {
@@ -286,7 +316,7 @@ final class PatternScanner {
       int folded = fold(low);
       return new CharSet(c -> fold(c) == folded, 1);
     }
-    return withOtherCases(new CharSet(c -> c >= low && c <= high, 1));
+    return withOtherCases(new CharSet(new Range(low, high), 1));
   }
 
   private CharSet withOtherCases(CharSet set) {

@@ -60,13 +60,18 @@ public final class TermPattern {
   }
 
   /// Returns whether the expression matches anywhere in `term`. Like Milvus, it also accepts a term
-  /// on which backtracking gives up. The result depends only on the expression and the term.
+  /// on which backtracking gives up, unless RE2 can decide it. The result depends only on the
+  /// expression and the term.
   public boolean accepts(String term) {
     LoopThread.forbid("a regular expression");
     // RE2 does not count the vertical tab as whitespace.
     if (program == null || (re2 != null && term.chars().allMatch(c -> c < 128 && c != 0x0b))) {
       return Objects.requireNonNull(re2).find(term);
     }
-    return Backtracker.find(program, term) != Backtracker.Result.NO_MATCH;
+    return switch (Backtracker.find(program, term)) {
+      case MATCH -> true;
+      case NO_MATCH -> false;
+      case GAVE_UP -> re2 == null || re2.find(term);
+    };
   }
 }

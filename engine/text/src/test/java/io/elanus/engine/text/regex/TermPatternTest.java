@@ -124,6 +124,25 @@ class TermPatternTest {
   }
 
   @Test
+  void longListOfCharactersCostsOneStep() {
+    StringBuilder listed = new StringBuilder();
+    for (int i = 0; i < 2500; i++) {
+      listed.appendCodePoint(0x4e00 + 2 * i);
+    }
+    String expression = "^[" + listed + "a-zc-d\\d]+$";
+
+    assertThat(search(expression, "\u4e00\u4e01")).isEqualTo(Backtracker.Result.NO_MATCH);
+    assertThat(search(expression, "\u4e00\u4e02x7")).isEqualTo(Backtracker.Result.MATCH);
+    assertThat(TermPattern.compile("(?i)" + expression).accepts("\u4e00\u4e01")).isFalse();
+  }
+
+  @Test
+  void doesNotTestAClassThatExceedsItsSteps() {
+    assertThat(search("(?=[" + "\\pN".repeat(4900) + "])", "7"))
+        .isEqualTo(Backtracker.Result.GAVE_UP);
+  }
+
+  @Test
   void needsLittleStack() throws Exception {
     String deepest = "(?=".repeat(62) + "^((?!b)(?:a|c))*$" + ")".repeat(62);
     FutureTask<Backtracker.Result> task =
