@@ -395,7 +395,10 @@ public final class JsonPredicates {
 
     @Override
     public boolean testNumber(Value number) {
-      return testReal(number.asDouble());
+      // As in comparisons, an integer that a double would round stays exact.
+      return (number instanceof Value.Int(long x) && Math.abs(number.asDouble()) >= 0x1p53)
+          ? testInteger(x)
+          : testReal(number.asDouble());
     }
 
     boolean testInteger(long x) {

@@ -217,6 +217,8 @@ final class JsonCastTest {
     assertThat(table.select(cast(table, "j['a']['b'] like '9%'"))).containsExactly(2);
     assertThat(table.select(cast(table, "j['a']['b'] in [7, 'x']"))).containsExactly(1, 3);
     assertThat(table.select(cast(table, "j['a']['b'] == 9007199254740993"))).containsExactly(2);
+    assertThat(table.select(cast(table, "j['a']['b'] + 0 == 9007199254740992"))).isEmpty();
+    assertThat(table.select(cast(table, "j['a']['b'] % 2 == 1"))).containsExactly(1, 2);
     assertThat(table.select(cast(table, "j['a']['c'] == 7"))).isEmpty();
     assertThatThrownBy(() -> table.parse("string_to_double(id > 1)"))
         .hasMessageContaining("not found");
