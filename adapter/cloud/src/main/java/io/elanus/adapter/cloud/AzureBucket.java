@@ -110,6 +110,9 @@ public final class AzureBucket implements Bucket {
       return builder.credential(
           new DefaultAzureCredentialBuilder().disableInstanceDiscovery().build());
     }
+    if (!config.secretAccessKey().matches("[A-Za-z0-9+/]+={0,2}")) {
+      throw Settings.invalid("minio.secretAccessKey", "expected the account's key, in Base64");
+    }
     return builder.credential(
         new StorageSharedKeyCredential(config.accessKeyId(), config.secretAccessKey()));
   }

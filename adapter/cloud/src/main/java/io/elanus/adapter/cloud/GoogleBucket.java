@@ -5,8 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.api.client.http.AbstractInputStreamContent;
 import com.google.api.client.http.ByteArrayContent;
 import com.google.api.client.http.FileContent;
+import com.google.api.client.http.HttpContent;
 import com.google.api.client.http.HttpRequestInitializer;
 import com.google.api.client.http.HttpResponseException;
+import com.google.api.client.http.HttpStatusCodes;
 import com.google.api.client.http.javanet.NetHttpTransport;
 import com.google.api.client.json.gson.GsonFactory;
 import com.google.api.services.storage.Storage;
@@ -44,6 +46,11 @@ public final class GoogleBucket implements Bucket {
 
   private static final String BINARY = "application/octet-stream";
 
+  private static final int BUFFERED_BYTES = 16 << 10;
+
+  /// The rate below which an upload counts as stalled.
+  private static final int MIN_BYTES_PER_MS = 256;
+
   private final String bucket;
   private final @Nullable String project;
   private final Storage storage;
@@ -58,8 +65,12 @@ public final class GoogleBucket implements Bucket {
     String url;
     HttpRequestInitializer login;
     if (emulator.isEmpty()) {
-      GoogleCredentials credentials = credentialsOf(config);
       url = config.endpoint().toString();
+      if (!config.useSsl() && !config.address().matches("(localhost|127\\.[\\d.]+)(:\\d+)?")) {
+        throw Settings.invalid(
+            "minio.useSSL", "set it to true, because each request carries an access token");
+      }
+      GoogleCredentials credentials = credentialsOf(config);
       login =
           new HttpCredentialsAdapter(credentials.createScoped(StorageScopes.DEVSTORAGE_READ_WRITE));
       this.project = credentials.getProjectId();
@@ -106,6 +117,8 @@ public final class GoogleBucket implements Bucket {
           login.initialize(request);
           // The only retry is for the renewal of a rejected token.
           request.setConnectTimeout(timeoutMs).setReadTimeout(timeoutMs).setNumberOfRetries(1);
+          request.setInterceptor(
+              it -> it.setWriteTimeout(writeTimeoutMs(it.getContent(), timeoutMs)));
         };
     return new Storage.Builder(transport, GsonFactory.getDefaultInstance(), initializer)
         .setRootUrl(url)
@@ -113,9 +126,23 @@ public final class GoogleBucket implements Bucket {
         .build();
   }
 
+  /// Returns the limit for writing a whole body, or 0 for none. The library enforces it with a
+  /// thread per request, which a body that fits into the socket's buffer does not need.
+  private static int writeTimeoutMs(@Nullable HttpContent body, int timeoutMs) throws IOException {
+    long bytes = body == null ? 0 : body.getLength();
+    return bytes <= BUFFERED_BYTES
+        ? 0
+        : Math.clamp(timeoutMs + bytes / MIN_BYTES_PER_MS, 1, Integer.MAX_VALUE);
+  }
+
   private static Reason reasonOf(Exception failure) {
     if (failure instanceof HttpResponseException rejected) {
       Reason reason = Reason.of(rejected.getStatusCode());
+      // Only a failed precondition proves that an object exists.
+      if (rejected.getStatusCode() == HttpStatusCodes.STATUS_CODE_CONFLICT
+          && !String.valueOf(rejected.getContent()).contains("bucket")) {
+        return Reason.TRANSIENT;
+      }
       // Only the text tells a missing bucket from a missing object.
       boolean namesBucket = String.valueOf(rejected.getContent()).contains("bucket does not exist");
       return (reason == Reason.NO_OBJECT && namesBucket) ? Reason.NO_BUCKET : reason;

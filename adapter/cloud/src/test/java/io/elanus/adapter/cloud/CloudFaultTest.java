@@ -48,6 +48,7 @@ class CloudFaultTest {
     THROTTLE,
     DENY,
     NO_BUCKET,
+    CONFLICT,
     LEASED
   }
 
@@ -130,6 +131,7 @@ class CloudFaultTest {
       case DENY -> reject(exchange, 403, "AuthorizationPermissionMismatch");
       case NO_BUCKET -> reject(exchange, 404, "ContainerNotFound");
       case LEASED -> reject(exchange, cloud == Cloud.AZURE ? 412 : 403, "LeaseIdMissing");
+      case CONFLICT -> reject(exchange, cloud == Cloud.AZURE ? 500 : 409, "OperationAborted");
       case SILENCE -> {}
       case CUT, STALL -> {
         exchange.sendResponseHeaders(200, CONTENT.length);
@@ -229,6 +231,8 @@ class CloudFaultTest {
       assertFails(() -> store.get("a"), /* isRetriable= */ false, "the bucket is missing");
       assertFails(() -> store.deleteListed("a"), /* isRetriable= */ false, "the bucket is missing");
       assertFails(() -> store.putIfAbsent("a", CONTENT), /* isRetriable= */ false, "Lease");
+      faults.add(Fault.CONFLICT);
+      assertThat(store.putIfAbsent("a", CONTENT)).isTrue();
     }
   }
 

@@ -49,6 +49,30 @@ class CloudSettingsTest {
   }
 
   @Test
+  void sendsNoAccessTokenInClearText() {
+    Map<String, String> settings = Map.of("minio.address", "storage.googleapis.com:443");
+
+    assertThatThrownBy(() -> new GoogleBucket(Cloud.GOOGLE.config(settings), Map.of()))
+        .hasMessageContaining("minio.useSSL");
+  }
+
+  @Test
+  void rejectsAMalformedAzureKey() {
+    Map<String, String> settings =
+        Map.of(
+            "minio.accessKeyID",
+            "mine",
+            "minio.address",
+            "core.windows.net",
+            "minio.secretAccessKey",
+            "hunter-2");
+
+    assertThatThrownBy(() -> new AzureBucket(Cloud.AZURE.config(settings), Map.of()))
+        .hasMessageContaining("minio.secretAccessKey")
+        .hasMessageNotContaining("hunter");
+  }
+
+  @Test
   void doesNotQuoteMalformedSecrets() {
     assertThatThrownBy(() ->
             new GoogleBucket(
