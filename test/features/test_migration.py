@@ -143,6 +143,23 @@ def test_no_write_of_an_application_is_overwritten(source, server):
     assert [row["text"] for each in (name, abandoned) for row in contents(server, each)["_default"]] == ["first", "mine", "first"] * 2
 
 
+def test_generated_keys_exceed_the_migrated_ones(source, server):
+    def insert(each, **key):
+        return MilvusClient(each.uri).insert(name, [{"vector": [1, 0], **key}])["ids"][0]
+
+    name = next(NAMES)
+    for each in source, server:
+        MilvusClient(each.uri).create_collection(name, dimension=2, auto_id=True)
+    ahead = insert(server) + 100_000
+    server.rest("collections/drop", collectionName=name)
+    source.rest("collections/alter_properties", collectionName=name, properties={"allow_insert_auto_id": "true"})
+    insert(source, id=ahead)
+
+    migrate(server, source.uri, name, "--final")
+
+    assert insert(server) > ahead
+
+
 def test_an_overtaken_command_cannot_write_to_the_finished_target(source, server):
     def overtake():
         migrate(server, source.uri, name, "--final")

@@ -13,10 +13,12 @@ import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.imports.ImportCoord;
 import io.elanus.role.coord.resourcegroup.ResourceGroupViews;
+import io.elanus.role.coord.tso.Tso;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.AliasMeta;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
+import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.WritePolicy;
@@ -60,6 +62,7 @@ final class CatalogServiceImpl implements CatalogService {
   private final ImportCoord importCoord;
   private final DropRetention retention;
   private final VersionGate versions;
+  private final Tso tso;
 
   /// The collaborators that [RootCoord] supplies.
   record Deps(
@@ -83,6 +86,7 @@ final class CatalogServiceImpl implements CatalogService {
       Supplier<@Nullable String> fence) {
     this.retention = deps.retention();
     this.versions = deps.versions();
+    this.tso = deps.snapshotServices().tso();
     this.fence = fence;
     this.catalog = catalog;
     this.runner = runner;
@@ -112,6 +116,18 @@ final class CatalogServiceImpl implements CatalogService {
     this.imports = new ImportDdl(catalog, runner, importCoord, services.objects().disk());
     this.snapshots =
         new SnapshotDdl(catalog, runner, deps.dataCoord(), collections, importCoord, services);
+  }
+
+  private CompletableFuture<DdlResponse> alterProperties(
+      CallContext context, DdlRequest.AlterCollection request) {
+    // New auto-generated keys must exceed those that the source of a migration gave its rows.
+    CompletableFuture<Void> advanced =
+        request.deleteKeys().contains(MigrationLock.PROPERTY)
+            ? tso.advanceIdsToNow()
+            : Futures.done();
+    return advanced.thenCompose(_ ->
+        runner.run(
+            context, request, _ -> alterations.alterProperties(request, context.requestId())));
   }
 
   private CompletableFuture<DdlResponse> dropById(CallContext context, CollectionMeta target) {
@@ -146,8 +162,7 @@ final class CatalogServiceImpl implements CatalogService {
       case DdlRequest.TruncateCollection r ->
           runner.run(context, r, _ -> collections.truncate(r, context.requestId()));
       case DdlRequest.RenameCollection r -> runner.run(context, r, collections::rename);
-      case DdlRequest.AlterCollection r ->
-          runner.run(context, r, _ -> alterations.alterProperties(r, context.requestId()));
+      case DdlRequest.AlterCollection r -> alterProperties(context, r);
       case DdlRequest.AlterField r -> runner.run(context, r, alterations::alterField);
       case DdlRequest.AddField r -> runner.run(context, r, alterations::addField);
       case DdlRequest.AddStruct r -> runner.run(context, r, alterations::addStruct);
