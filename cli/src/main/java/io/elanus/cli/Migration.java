@@ -448,7 +448,7 @@ final class Migration implements AutoCloseable {
     long counted = source.isLoaded() ? source.count("") : migrated;
     if (hasChanged(migrated, counted)) {
       throw new CommandException(
-          "the source had %d rows when it was migrated, but now counts %d; to copy it again, drop the collection on the target"
+          "the source had %d rows when it was migrated, but now counts %d; the copy lacks those changes and is left alone, because applications may have written to it; to copy it again, rename it on the target"
               .formatted(migrated, counted));
     }
   }

@@ -68,7 +68,11 @@ public final class AccessMigration {
     try {
       Set<Selection.Name> verified = new LinkedHashSet<>();
       Set<Selection.Name> failed = new LinkedHashSet<>();
+      Set<String> inUse = new TreeSet<>();
       for (JsonNode result : results) {
+        if (result.path("skipped").asBoolean()) {
+          inUse.add(result.path("database").asString());
+        }
         (result.path("verified").asBoolean() ? verified : failed)
             .add(
                 new Selection.Name(
@@ -92,7 +96,9 @@ public final class AccessMigration {
       for (String database :
           databases.stream().sorted(Comparator.comparing(DEFAULT::equals)).toList()) {
         properties.copy(
-            database, failed.stream().noneMatch(each -> each.database().equals(database)));
+            database,
+            failed.stream().noneMatch(each -> each.database().equals(database)),
+            inUse.contains(database));
       }
     } catch (CommandException e) {
       report.fail(

@@ -57,7 +57,8 @@ record DatabaseProperties(
   /// Throws [CommandException] if a server cannot be reached, or the history cannot be stored.
   ///
   /// @param isVerified whether all its collections are, so that no limit can obstruct a later pass
-  void copy(String database, boolean isVerified) {
+  /// @param mayBeInUse whether an earlier command has finished one of them
+  void copy(String database, boolean isVerified, boolean mayBeInUse) {
     Map<String, String> wanted;
     try {
       wanted = read(source, database);
@@ -88,6 +89,8 @@ record DatabaseProperties(
         fail(database, key, "the target has another value");
       } else if (!isVerified) {
         fail(database, key, "a collection of the database has failed");
+      } else if (isDenial(key, value) && mayBeInUse) {
+        report.warn(Kind.DATABASE_PROPERTY, name, "not copied: applications may use the database");
       } else if (isDenial(key, value)) {
         denials.put(key, value);
       } else if (key.equals(PropertyKeys.DATABASE_RESOURCE_GROUPS) && !hasGroups(database, value)) {
