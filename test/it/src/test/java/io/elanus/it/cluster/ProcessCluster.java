@@ -84,11 +84,16 @@ final class ProcessCluster implements AutoCloseable {
       }
     }
 
-    /// Waits for the process to exit with an error, and returns the last line of its role's log.
+    /// Waits for the process to exit with an error, and returns its last message to the operator.
+    /// Other threads may still log after that message.
     String awaitFailure() throws IOException, InterruptedException {
       assertThat(process.waitFor(60, TimeUnit.SECONDS)).as("%s has exited", command).isTrue();
       assertThat(process.exitValue()).isEqualTo(1);
-      return Files.readAllLines(directory.resolve(command + ".log")).getLast();
+      List<String> lines = Files.readAllLines(directory.resolve(command + ".log"));
+      return lines.reversed().stream()
+          .filter(line -> line.startsWith("elanus: "))
+          .findFirst()
+          .orElseThrow(() -> new AssertionError("no message in " + lines));
     }
 
     /// Sends SIGKILL and waits for the process to exit.
