@@ -153,10 +153,14 @@ public final class CompactionJobs {
     CompactionJob job =
         new CompactionJob(id, collection, List.of(), /* sortedBy= */ null, /* regular= */ true)
             .with(plans);
-    return persistNew(job, () -> submit(job, plans));
+    CompletableFuture<CompactionStarted> persisted = persistNew(job);
+    // At once, so that no other compaction takes the inputs while the job is written. The swaps are
+    // queued behind that write, and without the job they are merely compactions that nobody awaits.
+    submit(job, plans);
+    return persisted;
   }
 
-  private CompletableFuture<CompactionStarted> persistNew(CompactionJob job, Runnable start) {
+  private CompletableFuture<CompactionStarted> persistNew(CompactionJob job) {
     // The job is registered before it is durable, so that an equivalent request that arrives during
     // the write joins it instead of starting another.
     jobs.put(job.id(), job);
@@ -168,7 +172,9 @@ public final class CompactionJobs {
           }
         })
         .thenApply(_ -> {
-          start.run();
+          if (!job.isPlanned()) {
+            compactions.whenIdle(job.collectionId(), error -> planDeferred(job, error));
+          }
           prune();
           return new CompactionStarted(job.id(), job.steps().size());
         });
@@ -239,9 +245,7 @@ public final class CompactionJobs {
         Collections.nCopies((int) groups, CompactionJob.Step.UNPLANNED);
     return ids.next(1)
         .thenApply(id -> new CompactionJob(id, collection, steps, sortedBy, regular))
-        .thenCompose(job ->
-            persistNew(
-                job, () -> compactions.whenIdle(collection, error -> planDeferred(job, error))));
+        .thenCompose(this::persistNew);
   }
 
   /// A failed match is reported as a failed step. It does not keep other segments from being

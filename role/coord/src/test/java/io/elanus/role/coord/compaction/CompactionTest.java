@@ -468,6 +468,29 @@ class CompactionTest {
     assertThat(status.done()).isOne();
   }
 
+  @Test
+  void automaticCompactionSkipsTheSegmentsOfAJobThatIsBeingStored() {
+    fixture.flush(1, /* rows= */ 100);
+    fixture.flush(2, /* rows= */ 100);
+    var request = new CompactCollection(COLLECTION_ID, CompactionOptions.DEFAULT);
+    fixture.await(fixture.dataCoord.compact(CONTEXT, request)); // Fills the pool of ids.
+    fixture.threads.pump();
+    for (int id = 3; id <= 6; id++) {
+      fixture.flush(id, /* rows= */ 100);
+    }
+
+    fixture.meta.hold();
+    var started = fixture.dataCoord.compact(CONTEXT, request);
+    fixture.threads.advance(Duration.ofSeconds(10));
+    fixture.meta.release();
+    fixture.threads.advance(Duration.ofSeconds(10));
+
+    var status = status(fixture.await(started).compactionId());
+    assertThat(status.failReason()).isEmpty();
+    assertThat(status.done()).isOne();
+    assertThat(fixture.liveSegments()).hasSize(1);
+  }
+
   private CompactionStatus status(long id) {
     return fixture.await(fixture.dataCoord.compactionStatus(CONTEXT, new FindCompaction(id)));
   }
