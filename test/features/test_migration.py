@@ -143,7 +143,8 @@ def test_no_write_of_an_application_is_overwritten(source, server):
     assert [row["text"] for each in (name, abandoned) for row in contents(server, each)["_default"]] == ["first", "mine", "first"] * 2
 
 
-def test_generated_keys_exceed_the_migrated_ones(source, server):
+@pytest.mark.parametrize("command", ["migrate", "import"])
+def test_generated_keys_exceed_the_copied_ones(source, server, command, tmp_path):
     def insert(each, **key):
         return MilvusClient(each.uri).insert(name, [{"vector": [1, 0], **key}])["ids"][0]
 
@@ -155,7 +156,11 @@ def test_generated_keys_exceed_the_migrated_ones(source, server):
     source.rest("collections/alter_properties", collectionName=name, properties={"allow_insert_auto_id": "true"})
     insert(source, id=ahead)
 
-    migrate(server, source.uri, name, "--final")
+    if command == "migrate":
+        migrate(server, source.uri, name, "--final")
+    else:
+        source.run("export", name, "--output", tmp_path / "rows.parquet")
+        server.run("import", tmp_path / "rows.parquet", "--collection", name)
 
     assert insert(server) > ahead
 

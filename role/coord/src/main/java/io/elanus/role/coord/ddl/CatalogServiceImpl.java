@@ -120,11 +120,13 @@ final class CatalogServiceImpl implements CatalogService {
 
   private CompletableFuture<DdlResponse> alterProperties(
       CallContext context, DdlRequest.AlterCollection request) {
-    // New auto-generated keys must exceed those that the source of a migration gave its rows.
-    CompletableFuture<Void> advanced =
+    // New auto-generated keys must exceed those that another server gave the rows of a migration or
+    // of an imported export. Both commands change one of these properties when they finish.
+    boolean adoptsKeys =
         request.deleteKeys().contains(MigrationLock.PROPERTY)
-            ? tso.advanceIdsToNow()
-            : Futures.done();
+            || request.deleteKeys().contains(PropertyKeys.ALLOW_INSERT_AUTO_ID)
+            || request.set().containsKey(PropertyKeys.ALLOW_INSERT_AUTO_ID);
+    CompletableFuture<Void> advanced = adoptsKeys ? tso.advanceIdsToNow() : Futures.done();
     return advanced.thenCompose(_ ->
         runner.run(
             context, request, _ -> alterations.alterProperties(request, context.requestId())));
