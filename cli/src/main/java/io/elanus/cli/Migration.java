@@ -36,7 +36,7 @@ final class Migration implements AutoCloseable {
   /// The usual time of the checks and the handover, which only the last pass has.
   private static final Duration LAST_PASS_OVERHEAD = Duration.ofSeconds(1);
 
-  /// What the user has asked for.
+  /// The options of the command.
   ///
   /// @param isFinal whether this is the last pass, during which the source is not written
   /// @param timeField the field with the time of each row's last change, or null
@@ -56,7 +56,7 @@ final class Migration implements AutoCloseable {
       long sourceRows,
       @Nullable Outcome outcome) {}
 
-  /// What a pass has compared: `rows` in all, and `trusted` of them only by their `timeField`.
+  /// The number of `rows` that a pass has compared, `trusted` of them only by their `timeField`.
   record Outcome(long rows, long trusted, @Nullable String timeField) {}
 
   /// The result of a pass.

@@ -46,7 +46,7 @@ final class MigrationPass implements AutoCloseable {
   /// those of other pages, which saves the requests of many small writes.
   private static final int MAX_DEFERRED_PART = 32;
 
-  /// What a pass has done.
+  /// The counters of a pass.
   ///
   /// @param rows the rows that the source returned
   /// @param trusted those of them that were compared only by their time

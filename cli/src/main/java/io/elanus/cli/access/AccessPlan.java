@@ -57,7 +57,7 @@ final class AccessPlan {
   private final List<UserMeta> users = new ArrayList<>();
   private final List<GrantMeta> revoked = new ArrayList<>();
 
-  /// What the target should have, including what an earlier run has copied, and the grants that it
+  /// The desired state of the target, including the copies of earlier runs, and the grants that it
   /// should lose.
   record Steps(
       List<PrivilegeGroupMeta> groups,

@@ -9,8 +9,8 @@ import java.util.stream.Stream;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
-/// What an [AccessMigration] has copied, and how the target differs from the source. It contains no
-/// password hashes.
+/// The result of an [AccessMigration]: the copied entries, and how the target differs from the
+/// source. It contains no password hashes.
 ///
 /// Not thread-safe.
 public final class AccessReport {

@@ -12,7 +12,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/// What runs from one source have copied. If the target lacks any of it, an administrator has
+/// The entries that runs from one source have copied. If the target lacks one, an administrator has
 /// removed it, and no later run may restore it.
 ///
 /// It is stored in a database property, which users who may not list other users, roles or
