@@ -4,7 +4,7 @@ import json
 import os
 import subprocess
 
-from harness.documents import pdf, write_docx
+from harness.documents import pdf, write_docx, write_pptx, write_xlsx
 
 
 def write(directory, files):
@@ -47,6 +47,52 @@ def test_passages_carry_the_headings_above_them(server, tmp_path):
         (3, "Birds > Kites", "Birds > Kites\nThey hover."), (4, "Birds > Owls", "Birds > Owls\nThey hoot."),
         (2, "Birds > Small wrens", "Birds > Small wrens\nThey sing.\n\n# trill\ntrill()"), (1, "", "# Birds\nfly()")}
     assert server.run("search", "sections", "kite").stdout.count("Birds > Kites") == 1
+
+
+def passages(server, name, path):
+    return [(row["page"], row["heading"], row["text"].removeprefix(row["heading"] + "\n"))
+            for row in sorted(server.rows(name), key=lambda row: (row["page"] or 0, row["line"])) if row["path"] == path]
+
+
+def test_only_real_headings_are_headings(server, tmp_path):
+    lines = ["---", "title: Pump", "---", "# pumpctl wipe", "Result", "======", "~~~", "Done"]
+    plain = "\n".join(lines)
+    outline = ["<< /First 102 0 R >>", "<< /Title (Care) /Dest [3 0 R /Fit] /First 103 0 R /Next 105 0 R >>",
+               "<< /Title (Inlet filter) /A << /S /GoTo /D [3 0 R /Fit] >> /Next 104 0 R >>",
+               "<< /Title (Not printed) /Dest [7 0 R /XYZ 0 697 0] /First 102 0 R >>",
+               "<< /Title (Reboot) /Dest [9 0 R /Fit] /Next 106 0 R >>", "<< /Title (Damaged) /Dest 7 /Next 102 0 R >>"]
+    tags = ["<< /Type /StructTreeRoot /K [102 0 R 103 0 R 104 0 R] >>",
+            *(f"<< /Type /StructElem /S /{tag} /P 101 0 R /Pg {page} 0 R /K {mark} >>"
+              for tag, page, mark in [("H1", 3, 0), ("P", 3, 1), ("P", 5, 0)])]
+    write(tmp_path, {
+        "a.pdf": pdf(plain, "Next"), "b.text": plain, "c.rtf": "{\\rtf1 " + "\\par ".join(lines) + "}",
+        "d.pdf": pdf("Care\nBe kind.\n1.1 Inlet\nfilter\nRinse it.", "", "Dry it.\nOil it.", "# reboot",
+                     catalog="/Outlines 101 0 R", objects=outline),
+        "e.pdf": pdf("%/H1 << /MCID 0 >> BDC\nCare\n%EMC /P << /MCID 1 >> BDC\n# mainte-\nnance\n%EMC",
+                     "%/P << /MCID 0 >> BDC\nNext\n%EMC", catalog="/MarkInfo << /Marked true >> /StructTreeRoot 101 0 R", objects=tags)})
+    write_docx(tmp_path / "f.docx", (1, "Care"), (2, "Filter"), *lines)
+    write_pptx(tmp_path / "g.pptx", ("Care", "# pumpctl"), ("", "Untitled"), ("Storage", "Dry"))
+    sync(server, tmp_path, "real")
+    assert {path: passages(server, "real", path) for path in paths(server, "real")} == {
+        "a.pdf": [(1, "", plain), (2, "", "Next")], "b.text": [(None, "", plain)], "c.rtf": [(None, "", plain)],
+        "d.pdf": [(1, "Care", "Be kind."), (1, "Care > 1.1 Inlet filter", "Rinse it."), (3, "Care > 1.1 Inlet filter", "Dry it."),
+                  (3, "Care > Not printed", "Oil it."), (4, "Reboot", "# reboot")],
+        "e.pdf": [(1, "Care", "# maintenance\n(mainte-nance)"), (2, "Care", "Next")],
+        "f.docx": [(None, "Care > Filter", plain)],
+        "g.pptx": [(1, "Care", "# pumpctl"), (2, "", "Untitled"), (3, "Storage", "Dry")]}
+    assert sync(server, tmp_path, "real")["written"] == 0
+
+
+def test_hyphenated_words_and_the_headers_of_sheets_are_found(server, tmp_path):
+    write(tmp_path, {"a.pdf": pdf("A well-\nknown pump needs lubri-\n1", "cation.\n2")})
+    rows = [[], ["Stock of May"], [], ["Part", "Shelf", "Count"], *([f"valve{n}", "", n] for n in range(1, 200))]
+    write_xlsx(tmp_path / "b.xlsx", {"Empty": [], "Stock": rows})
+    sync(server, tmp_path, "layout")
+    for word in "known", "lubrication":
+        assert [hit["fields"]["page"] for hit in server.json("search", "layout", word)] == [1]
+    stock = [text for *place, text in passages(server, "layout", "b.xlsx") if place == [2, "Stock"]]
+    assert len(stock) > 3 and all("| Part | Shelf | Count |\n| valve" in text for text in stock)
+    assert stock[-1].endswith("| valve199 |  | 199 |")
 
 
 def test_an_excerpt_joins_sentences_and_keeps_code(server, tmp_path):

@@ -138,7 +138,7 @@ final class Documents implements AutoCloseable {
         throw new IOException("its end is missing");
       }
       byte[] text = isNotebook ? cellsOf(file) : extractor.textOf(file, ofHtml);
-      Syntax syntax = isOffice ? Syntax.MARKDOWN : isNotebook ? Syntax.PLAIN : Syntax.HTML;
+      Syntax syntax = isOffice ? Syntax.EXTRACTED : isNotebook ? Syntax.PLAIN : Syntax.HTML;
       String content =
           Sections.MARK.matcher(new String(text, StandardCharsets.UTF_8)).replaceAll("");
       if (content.chars().filter(each -> each == '\f').count() > MAX_PAGES) {

@@ -29,11 +29,17 @@ final class Sections {
     /// Text with underlined headings, such as reStructuredText.
     UNDERLINED,
     /// Text with a [#MARK] before each block.
-    HTML
+    HTML,
+    /// The text of a PDF or Office file, in which only a [#MARK] has a meaning.
+    EXTRACTED
   }
 
-  /// The mark of `ExtractedText`, with the level of a heading or 0.
-  static final Pattern MARK = Pattern.compile("\u001f(\\d)\u001f");
+  /// The mark of `ExtractedText` and `HtmlText`, with the level of a heading or 0, `r` for a row of
+  /// a sheet, or `s` for other spellings of the words of its line.
+  static final Pattern MARK = Pattern.compile("\u001f([\\drs])\u001f");
+
+  private static final String SPELLINGS = "\u001fs\u001f";
+  private static final String ROW = "\u001fr\u001f";
 
   /// A shorter part of a section says too little on its own.
   private static final int MIN_CHARS = 150;
@@ -42,6 +48,12 @@ final class Sections {
 
   /// Further headings are ordinary text, so that one file cannot make millions of rows.
   private static final int MAX_SECTIONS = 50_000;
+
+  /// What a header must leave of a passage: a piece of 100 code points, and its line breaks.
+  private static final int MIN_ROOM_CHARS = 210;
+
+  /// Further values lack the names of their columns, which multiply the size of a file.
+  private static final int MAX_LABELED_CHARS = 32_000_000;
 
   private static final Pattern HEADING = Pattern.compile("(#{1,6}) +(.*?)(?: #+)?");
   private static final Pattern YAML = Pattern.compile("[\\s#-]|[^:]+:(?: |$)");
@@ -61,13 +73,20 @@ final class Sections {
     SENTENCE,
     /// The start of code, a table or an indented block, which the previous paragraph introduces.
     BLOCK,
-    PARAGRAPH
+    PARAGRAPH,
+    /// The start of a row of a sheet, whose cells only match the header if it stays whole.
+    ROW
   }
 
   /// A line or a part of one, with the line breaks before it.
   ///
   /// @param lead the header of its table or the fence of its code, which a cut before it repeats
-  private record Piece(Gap gap, long line, String lead, String text) {}
+  /// @param spellings empty, or a line that is added to the end of its passage
+  private record Piece(Gap gap, long line, String lead, String text, String spellings) {
+    int chars() {
+      return text.length() + spellings.length();
+    }
+  }
 
   private final Syntax syntax;
   private final Queue<Passage> ready = new ArrayDeque<>();
@@ -98,6 +117,8 @@ final class Sections {
   private boolean hasOverline;
   private boolean startsBlock = true;
   private int markedLevel;
+  private Sheet sheet = new Sheet();
+  private int labeledChars;
 
   Sections(Syntax syntax) {
     this.syntax = syntax;
@@ -113,14 +134,23 @@ final class Sections {
     page++;
     lineNumber = 0;
     startsBlock = true;
+    sheet = new Sheet();
+    lead = "";
   }
 
   void add(String rawLine) {
     lineNumber++;
-    maxChars = Math.min(maxChars, Passages.maxCharsOf(rawLine));
+    int limit = Math.min(maxChars, Passages.maxCharsOf(rawLine));
+    // The header of the pending rows may not fit the lower limit.
+    while (syntax == Syntax.EXTRACTED && limit < maxChars && !lead.isEmpty() && !pieces.isEmpty()) {
+      cut();
+    }
+    maxChars = limit;
     String line = rawLine.stripTrailing();
     if (syntax == Syntax.HTML) {
       addMarked(rawLine);
+    } else if (syntax == Syntax.EXTRACTED) {
+      addExtracted(rawLine);
     } else if (line.isEmpty()) {
       startsBlock |= fence.isEmpty();
       lead = fence.isEmpty() ? "" : lead;
@@ -147,10 +177,69 @@ final class Sections {
       if (markedLevel > 0 && !startsBlock) {
         startSection(markedLevel);
       }
-      markedLevel = Integer.parseInt(mark.group(1));
+      markedLevel = Character.digit(mark.group(1).charAt(0), 10);
       startsBlock = true;
     }
     append(line.substring(from).strip());
+  }
+
+  private void addExtracted(String line) {
+    if (line.startsWith(ROW)) {
+      sheet.add(lineNumber, line.substring(ROW.length())).forEach(this::addRow);
+      return;
+    }
+    sheet.flush().forEach(this::addRow);
+    lead = roomBelow(lead) < MIN_ROOM_CHARS ? "" : lead;
+    Matcher mark = MARK.matcher(line);
+    if (mark.lookingAt() && !line.startsWith(SPELLINGS)) {
+      addHeading(Integer.parseInt(mark.group(1)), line.substring(mark.end()).strip());
+    } else if (line.isBlank()) {
+      startsBlock = true;
+    } else {
+      String[] parts = line.split(SPELLINGS, 2);
+      append(parts[0].stripTrailing(), parts.length > 1 ? "\n(" + parts[1] + ")" : "");
+    }
+  }
+
+  /// A heading without a usable title, as on an untitled slide, still ends the previous section.
+  private void addHeading(int level, String title) {
+    boolean isUsable = !title.isEmpty() && title.length() <= MAX_HEADING_CHARS;
+    if (!isUsable && !headings.tailMap(level).isEmpty()) {
+      endPassage();
+      headings.tailMap(level).clear();
+      heading = path();
+    }
+    startsBlock = true;
+    append(title);
+    if (isUsable) {
+      startSection(level);
+    }
+  }
+
+  /// Repeats the header in each passage. If that leaves no room for the row, each value gets a line
+  /// with the name of its column. If it leaves none at all, the first value is repeated instead.
+  private void addRow(Sheet.Row row) {
+    String header = sheet.header();
+    String text = row.text();
+    boolean repeatsHeader = roomBelow(header) >= MIN_ROOM_CHARS;
+    lead = (repeatsHeader && row.isData()) ? header : "";
+    if (!row.isData()
+        || (repeatsHeader && text.length() <= roomBelow(header))
+        || labeledChars > MAX_LABELED_CHARS) {
+      append(row.isData() ? Gap.ROW : Gap.LINE, row.line(), "\n", text, "");
+    } else {
+      List<String> values = sheet.labeledValues(row);
+      for (int i = 0; i < values.size(); i++) {
+        append(i == 0 ? Gap.ROW : Gap.LINE, row.line(), "\n", values.get(i), "");
+        lead = repeatsHeader ? header : Sheet.shorten(values.getFirst());
+        labeledChars += values.get(i).length();
+      }
+    }
+    lead = (repeatsHeader && row.isData()) ? header : "";
+  }
+
+  private int roomBelow(String header) {
+    return maxChars - (heading + "\n" + header + "\n\n").length();
   }
 
   private void addMarkdown(String line) {
@@ -255,10 +344,7 @@ final class Sections {
     remove(block);
     headings.tailMap(level).clear();
     headings.put(level, title);
-    String path = pathFrom(0);
-    for (int outermost = 1; path.length() > MAX_HEADING_CHARS; outermost++) {
-      path = pathFrom(outermost);
-    }
+    String path = path();
     // The previous section needs no passage of its own if the next one repeats all that it says.
     boolean repeatsHeading = heading.isEmpty() || (path + " > ").startsWith(heading + " > ");
     boolean isShortPreamble = sections == 1 && pendingChars < MIN_CHARS;
@@ -269,6 +355,15 @@ final class Sections {
     headingLine = line;
   }
 
+  /// Returns the innermost headings that fit.
+  private String path() {
+    String path = pathFrom(0);
+    for (int outermost = 1; path.length() > MAX_HEADING_CHARS; outermost++) {
+      path = pathFrom(outermost);
+    }
+    return path;
+  }
+
   /// The title of front matter has level 0, and is often also the first heading.
   private String pathFrom(int level) {
     boolean repeatsTitle = Objects.equals(headings.get(0), headings.get(1));
@@ -276,6 +371,10 @@ final class Sections {
   }
 
   private void append(String line) {
+    append(line, /* spellings= */ "");
+  }
+
+  private void append(String line, String spellings) {
     Gap gap;
     if (startsBlock) {
       gap = ATTACHED.matcher(line).lookingAt() ? Gap.BLOCK : Gap.PARAGRAPH;
@@ -283,10 +382,14 @@ final class Sections {
       gap = previous.isEmpty() || previous.endsWith(".") ? Gap.SENTENCE : Gap.LINE;
     }
     boolean isSpaced = syntax == Syntax.HTML ? startsBlock : startsBlock || previous.isEmpty();
-    String breaks = isSpaced ? "\n\n" : "\n";
+    append(gap, lineNumber, isSpaced ? "\n\n" : "\n", line, spellings);
+  }
+
+  private void append(Gap gap, long number, String breaks, String line, String spellings) {
     for (Matcher words = WORDS.matcher(line); words.find(); gap = Gap.WORD, breaks = "") {
-      pieces.add(new Piece(gap, lineNumber, lead, breaks + words.group()));
-      pendingChars += pieces.getLast().text.length();
+      boolean isLast = words.end() == line.length();
+      pieces.add(new Piece(gap, number, lead, breaks + words.group(), isLast ? spellings : ""));
+      pendingChars += pieces.getLast().chars();
       startsBlock = false;
       // The last block stays, because it may turn out to be a heading.
       while (pendingChars > maxChars + MAX_HEADING_CHARS) {
@@ -297,6 +400,7 @@ final class Sections {
 
   /// Completes the current passage, as at the end of the text.
   void endPassage() {
+    sheet.flush().forEach(this::addRow);
     while (!pieces.isEmpty()) {
       cut();
     }
@@ -309,10 +413,12 @@ final class Sections {
   /// Makes a passage of the first pieces.
   private void cut() {
     Piece first = pieces.getFirst();
-    boolean hasLead = !first.lead.isEmpty() && first.lead.length() < maxChars / 5;
+    boolean hasLead =
+        !first.lead.isEmpty() && (syntax == Syntax.EXTRACTED || first.lead.length() < maxChars / 5);
     String start = heading + "\n" + (hasLead ? first.lead + "\n" : "");
     List<Piece> taken = pieces.subList(0, countToTake(maxChars - start.length()));
-    String text = (start + join(taken)).strip();
+    String spellings = taken.stream().map(Piece::spellings).collect(Collectors.joining());
+    String text = (start + join(taken) + spellings).strip();
     if (!text.isEmpty()) {
       ready.add(
           new Passage(
@@ -329,13 +435,13 @@ final class Sections {
   private int countToTake(int roomChars) {
     int best = 1;
     Gap bestGap = Gap.WORD;
-    int chars = pieces.getFirst().text.length();
-    for (int count = 1; chars <= roomChars; chars += pieces.get(count++).text.length()) {
+    int chars = pieces.getFirst().chars();
+    for (int count = 1; chars <= roomChars; chars += pieces.get(count++).chars()) {
       if (count == pieces.size()) {
         return count;
       }
       Gap gap = pieces.get(count).gap;
-      if (chars < MIN_CHARS) {
+      if (chars < MIN_CHARS && gap != Gap.ROW) {
         gap = Gap.WORD;
       } else if (gap == Gap.PARAGRAPH && pendingChars - chars < MIN_CHARS) {
         gap = Gap.BLOCK;
@@ -349,7 +455,7 @@ final class Sections {
   }
 
   private void remove(List<Piece> range) {
-    pendingChars -= range.stream().mapToInt(piece -> piece.text.length()).sum();
+    pendingChars -= range.stream().mapToInt(Piece::chars).sum();
     range.clear();
   }
 

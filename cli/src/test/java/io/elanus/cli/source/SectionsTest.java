@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class SectionsTest {
   private static final String PARAGRAPH = "Kites hover. ".repeat(40).strip();
+  private static final String ROW = "\u001fr\u001f";
 
   private static List<Passage> split(Syntax syntax, String text) {
     Sections sections = new Sections(syntax);
@@ -109,6 +111,71 @@ final class SectionsTest {
     assertThat(texts(Syntax.MARKDOWN, "# Birds\n" + header + "| Kite | 85 |\n".repeat(200)))
         .hasSize(3)
         .allMatch(text -> text.startsWith("Birds\n" + header + "| Kite") && text.endsWith("85 |"));
+  }
+
+  @Test
+  void extractedTextHasOnlyTheHeadingsThatAreMarked() {
+    String text = "---\ntitle: Owls\n---\n# Owls\n\nWrens\n===\n```";
+
+    assertThat(texts(Syntax.EXTRACTED, text)).containsExactly(text);
+    assertThat(texts(Syntax.EXTRACTED, "\u001f1\u001fBirds\n" + text + "\n\u001f1\u001f\nBats"))
+        .containsExactly("Birds\n" + text, "Bats");
+  }
+
+  @Test
+  void anotherSpellingEndsThePassageOfItsWord() {
+    String text = "A wellknown\u001fs\u001fwell-known\nbird.\n";
+
+    assertThat(texts(Syntax.EXTRACTED, text)).containsExactly("A wellknown\nbird.\n(well-known)");
+    assertThat(texts(Syntax.EXTRACTED, text.repeat(200))).noneMatch(Passages::isLong);
+  }
+
+  private static List<String> sheet(String rows) {
+    return texts(Syntax.EXTRACTED, "\u001f1\u001fBirds\n" + rows.replaceAll("(?m)^", ROW));
+  }
+
+  private static String cells(String prefix, int count) {
+    return IntStream.range(0, count).mapToObj(i -> prefix + i).collect(Collectors.joining("\t"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "\t\t\n\n", "Census\n\nAuthor\tAnn\n", "\tSize\t\tDiet\n"})
+  void everyPassageOfASheetHasItsHeaderAndWholeRows(String above) {
+    assertThat(sheet(above + "Bird\tSpan\tMass\tFood\n" + "\t85\t\tMice.\n".repeat(200)))
+        .hasSizeGreaterThan(3)
+        .allMatch(text -> text.contains("| Bird | Span | Mass | Food |\n|  | 85 |  | Mice. |"))
+        .allMatch(text -> text.endsWith("Mice. |"))
+        .noneMatch(Passages::isLong);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"\t2024\t2025\t2026", "Bird\tSpan\tMass"})
+  void aHeaderMayLackAName(String header) {
+    assertThat(sheet(header + "\n" + "Kite\t1\t2\t3\n".repeat(200)).getLast())
+        .startsWith("Birds\n| " + header.replace("\t", " | ") + " |\n| Kite");
+  }
+
+  @Test
+  void aRowThatExceedsAPassageNamesItsColumns() {
+    assertThat(sheet("Bird\tNotes\tSpan\nKite\t" + PARAGRAPH.repeat(5) + "\t85"))
+        .allMatch(text -> text.startsWith("Birds\n| Bird | Notes | Span |"))
+        .noneMatch(Passages::isLong)
+        .anyMatch(text -> text.endsWith("\nSpan: 85"));
+  }
+
+  @Test
+  void aHeaderThatExceedsAPassageIsRepeatedByItsNames() {
+    List<String> texts = sheet(cells("name", 300) + "\n" + cells("value", 300));
+
+    assertThat(texts).noneMatch(Passages::isLong);
+    assertThat(texts.getLast()).startsWith("Birds\nname0: value0\n").endsWith("name299: value299");
+  }
+
+  @Test
+  void aHeaderFitsTheShorterPassagesOfIdeographs() {
+    String rows = cells("name", 60) + "\n" + (cells("", 60) + "\n").repeat(60);
+
+    assertThat(sheet(rows + "鸢\t1\n" + rows)).noneMatch(Passages::isLong);
   }
 
   @Test

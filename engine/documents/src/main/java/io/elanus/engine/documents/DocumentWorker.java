@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.tika.exception.TikaException;
 import org.apache.tika.extractor.DocumentSelector;
 import org.apache.tika.io.TikaInputStream;
@@ -24,6 +25,7 @@ import org.apache.tika.parser.microsoft.ooxml.OOXMLParser;
 import org.apache.tika.parser.microsoft.rtf.RTFParser;
 import org.apache.tika.parser.odf.OpenDocumentParser;
 import org.apache.tika.parser.pdf.PDFParser;
+import org.apache.tika.parser.pdf.PDFParserConfig;
 import org.apache.tika.sax.BodyContentHandler;
 import org.xml.sax.SAXException;
 
@@ -31,8 +33,8 @@ import org.xml.sax.SAXException;
 /// because a parser can be neither interrupted nor limited in its memory.
 ///
 /// A request is a path and the encoding of HTML, as `DataOutput.writeUTF` writes them. The response
-/// is a boolean for success, and the length and the UTF-8 bytes of the [ExtractedText] or the
-/// error.
+/// is a boolean for success, and the length and the UTF-8 bytes of the [ExtractedText], the
+/// [HtmlText] or the error.
 public final class DocumentWorker {
   /// The status of `timeout(1)`.
   private static final int TIMED_OUT = 124;
@@ -44,15 +46,7 @@ public final class DocumentWorker {
     DataInputStream in = new DataInputStream(System.in);
     DataOutputStream out = new DataOutputStream(new BufferedOutputStream(System.out));
     System.setOut(System.err); // Some parsers print warnings.
-    // Tika's default parsers include some that run other programs.
-    Parser parser =
-        new AutoDetectParser(
-            new PDFParser(),
-            new OOXMLParser(),
-            new OfficeParser(),
-            new RTFParser(),
-            new OpenDocumentParser(),
-            new EpubParser());
+    Parser parser = newParser();
     while (true) {
       String file = in.readUTF();
       String encoding = in.readUTF();
@@ -91,12 +85,10 @@ public final class DocumentWorker {
         : Objects.requireNonNullElse(failure.getMessage(), failure.toString());
   }
 
-  private static String extract(Parser parser, Path file, String htmlEncoding)
+  static String extract(Parser parser, Path file, String htmlEncoding)
       throws IOException, SAXException, TikaException {
-    ExtractedText text = new ExtractedText();
     if (file.toString().matches("(?is).*\\.x?html?")) {
-      text.readHtml(file, htmlEncoding);
-      return text.toString();
+      return HtmlText.read(file, htmlEncoding);
     }
     Metadata metadata = new Metadata();
     metadata.set(TikaCoreProperties.RESOURCE_NAME_KEY, String.valueOf(file.getFileName()));
@@ -104,9 +96,38 @@ public final class DocumentWorker {
     // Skips images and attachments.
     context.set(Parser.class, EmptyParser.INSTANCE);
     context.set(DocumentSelector.class, _ -> false);
+    Supplier<String> type = () -> String.valueOf(metadata.get("Content-Type"));
+    ExtractedText text = new ExtractedText(() -> type.get().matches(".*(excel|spreadsheet).*"));
+    if (OpenDocumentPages.canRead(file)) {
+      OpenDocumentPages.read(file, text);
+      return text.finish();
+    }
     try (TikaInputStream content = TikaInputStream.get(file)) {
       parser.parse(content, new BodyContentHandler(text), metadata, context);
     }
-    return text.toString();
+    if (type.get().equals("application/pdf")) {
+      Margins.mark(text.pages());
+      PdfOutline.addHeadings(file, text.pages());
+      BrokenWords.join(text.pages());
+    } else if (type.get().matches(".*(powerpoint|presentationml).*")) {
+      Slides.arrange(file, text.pages());
+    }
+    return text.finish();
+  }
+
+  static Parser newParser() {
+    PDFParserConfig config = new PDFParserConfig();
+    // Tika would append the outline to the last page.
+    config.setExtractBookmarksText(false);
+    // The default of 0.3 misses the narrowest spaces of justified text.
+    config.setAverageCharTolerance(0.25f);
+    // Tika's default parsers include some that run other programs.
+    return new AutoDetectParser(
+        new PDFParser(config),
+        new OOXMLParser(),
+        new OfficeParser(),
+        new RTFParser(),
+        new OpenDocumentParser(),
+        new EpubParser());
   }
 }

@@ -1,74 +1,61 @@
 package io.elanus.engine.documents;
 
-import java.io.IOException;
-import java.nio.file.Path;
+import java.text.Normalizer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
-import org.jsoup.Jsoup;
-import org.jsoup.nodes.Element;
-import org.jsoup.nodes.Node;
-import org.jsoup.nodes.TextNode;
-import org.jsoup.parser.Parser;
-import org.jspecify.annotations.Nullable;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
 import org.xml.sax.Attributes;
 import org.xml.sax.helpers.DefaultHandler;
 
-/// Collects the text of a document. A line with a form feed precedes each page, slide or sheet, and
-/// a heading starts with `# `. HTML keeps the lines of its source, so its blocks are separated by
-/// marks instead: the level of the heading that follows, or 0, between two characters U+001F.
+/// Collects the lines of a PDF or Office file from Tika's events. In its string, a line with a form
+/// feed precedes each page, slide or sheet. Other structure is marked by a character between two
+/// U+001F, which the text of a document cannot imitate:
+///
+/// - a digit starts a heading of that level;
+/// - `r` starts a row of a sheet, whose cells are separated by tabs;
+/// - `s` follows a line, and starts another spelling of its last word.
 ///
 /// Not thread-safe.
 final class ExtractedText extends DefaultHandler {
+  /// Counts as white space, so that a mark does not change the text around it.
+  static final char MARK = '\u001f';
+
+  static final String SOFT_HYPHEN = "\u00ad";
+
   private static final int MAX_CHARS = 16_000_000;
   private static final Set<String> PAGES = Set.of("page", "slide", "sheet", "slide-content");
+  private static final Pattern HEADING = Pattern.compile("h[1-6]");
+  private static final Pattern LIGATURE = Pattern.compile("[\ufb00-\ufb06]");
 
-  /// Counts as white space, so that a mark does not change the text around it.
-  private static final char MARK = '\u001f';
+  /// Tika turns the soft hyphens of a `.doc` file into spaces of zero width.
+  private static final Pattern INVISIBLE = Pattern.compile("\u00ad|(?<=\\p{IsLatin})\u200b");
 
-  /// The elements in which no block starts.
-  private static final Set<String> UNDIVIDED =
-      Set.of("pre", "table", "h1", "h2", "h3", "h4", "h5", "h6");
+  private final BooleanSupplier isWorkbook;
+  private final List<Line> beforePages = new ArrayList<>();
+  private final List<List<Line>> pages = new ArrayList<>();
+  private final StringBuilder line = new StringBuilder();
+  private int kind = Line.TEXT;
+  private int cellStart;
+  private long chars;
+  private boolean isAnnotation;
 
-  private final StringBuilder text = new StringBuilder();
-  private long line = 1;
+  /// Whether a line feed would only repeat the end of the previous line.
+  private boolean hasEndedLine;
 
   /// A slide of a `.ppt` file has both classes, and one of a `.pptx` file only the second.
   private String pageClass = "";
 
-  /// Keeps the text on the lines of its source, which Tika's events do not tell.
-  void readHtml(Path file, String encoding) throws IOException {
-    Jsoup.parse(file, encoding, /* baseUri= */ "", Parser.htmlParser().setTrackPosition(true))
-        .traverse((node, _) -> add(node));
+  /// Creates a handler that asks `isWorkbook` once the parser has detected the type of the file.
+  ExtractedText(BooleanSupplier isWorkbook) {
+    this.isWorkbook = isWorkbook;
   }
 
-  private void add(Node node) {
-    if (separates(node) || separates(node.previousSibling())) {
-      append(text.isEmpty() || Character.isWhitespace(text.charAt(text.length() - 1)) ? "" : " ");
+  static void checkLength(long chars) {
+    if (chars > MAX_CHARS) {
+      throw new IllegalStateException("it has more than " + MAX_CHARS + " characters");
     }
-    if (node instanceof Element element && element.normalName().matches("h[1-6]")) {
-      text.append(MARK).append(element.normalName().charAt(1)).append(MARK);
-    } else if (startsBlock(node)) {
-      text.append(MARK).append(0).append(MARK);
-    }
-    if (node instanceof TextNode words) {
-      append("\n".repeat((int) Math.max(0, node.sourceRange().start().lineNumber() - line)));
-      boolean isOneLine = node.sourceRange().end().lineNumber() <= line;
-      append(words.getWholeText().replaceAll(isOneLine ? "[\\h\\s]+" : "[\\h\\r]+", " "));
-    }
-  }
-
-  private static boolean startsBlock(Node node) {
-    Node previous = node.previousSibling();
-    if (previous != null && UNDIVIDED.contains(previous.normalName())) {
-      return true;
-    }
-    return node instanceof Element element
-        && element.isBlock()
-        && element.parents().stream().map(Element::normalName).noneMatch(UNDIVIDED::contains);
-  }
-
-  private static boolean separates(@Nullable Node node) {
-    return node instanceof Element element
-        && (element.isBlock() || element.normalName().matches("br|option|button"));
   }
 
   @Override
@@ -78,10 +65,23 @@ final class ExtractedText extends DefaultHandler {
         && PAGES.contains(type)
         && (pageClass.isEmpty() || pageClass.equals(type))) {
       pageClass = type;
-      append("\n");
-      text.append("\f\n");
-    } else if (name.matches("h[1-6]")) {
-      append("# ");
+      startPage();
+    } else if (name.equals("div") && type.matches("annotation|artifact.*")) {
+      startLine(Line.TEXT);
+      isAnnotation = true;
+    } else if (name.equals("tr") && isWorkbook.getAsBoolean()) {
+      startLine(Line.ROW);
+    } else if (kind == Line.TEXT && HEADING.matcher(name).matches()) {
+      startLine(name.charAt(1) - '0');
+    }
+  }
+
+  @Override
+  public void endElement(String uri, String name, String qualifiedName) {
+    if (kind == Line.ROW ? name.equals("tr") : HEADING.matcher(name).matches()) {
+      startLine(Line.TEXT);
+    } else if (kind == Line.ROW && name.equals("td")) {
+      endCell();
     }
   }
 
@@ -95,16 +95,81 @@ final class ExtractedText extends DefaultHandler {
     characters(characters, start, length);
   }
 
-  private void append(String part) {
-    if (text.length() + part.length() > MAX_CHARS) {
-      throw new IllegalStateException("it has more than " + MAX_CHARS + " characters");
-    }
-    line += part.chars().filter(each -> each == '\n').count();
-    text.append(part.replace('\f', ' ').replace(MARK, ' '));
+  void startPage() {
+    startLine(Line.TEXT);
+    checkLength(++chars);
+    pages.add(new ArrayList<>());
+    isAnnotation = false;
   }
 
-  @Override
-  public String toString() {
+  /// Ends the current line, and starts one of a [Line#kind].
+  void startLine(int next) {
+    if (!line.toString().isBlank()) {
+      endLine();
+    }
+    line.setLength(0);
+    cellStart = 0;
+    hasEndedLine = true;
+    kind = next;
+  }
+
+  void endCell() {
+    checkLength(++chars);
+    line.replace(cellStart, line.length(), Line.onOneLine(line.substring(cellStart)) + "\t");
+    cellStart = line.length();
+  }
+
+  void append(String part) {
+    chars += part.length();
+    checkLength(chars);
+    for (int i = 0; i < part.length(); i++) {
+      char next = part.charAt(i);
+      if (kind != Line.TEXT || (next != '\n' && next != '\r')) {
+        line.append((next == '\f' || next == '\n' || next == '\r' || next == MARK) ? ' ' : next);
+      } else if (next == '\r' || !hasEndedLine) {
+        endLine();
+      }
+      hasEndedLine = next == '\r';
+    }
+  }
+
+  private void endLine() {
+    String text =
+        LIGATURE
+            .matcher(Normalizer.normalize(line, Normalizer.Form.NFC))
+            .replaceAll(each -> Normalizer.normalize(each.group(), Normalizer.Form.NFKC));
+    Line ended = new Line(kind, text.stripTrailing());
+    ended.isMarginal = isAnnotation;
+    (pages.isEmpty() ? beforePages : pages.getLast()).add(ended);
+    line.setLength(0);
+  }
+
+  /// Ends the text, and returns its pages, which the caller may change.
+  List<List<Line>> pages() {
+    startLine(Line.TEXT);
+    return pages;
+  }
+
+  /// Ends the text, and returns it with its marks.
+  String finish() {
+    startLine(Line.TEXT);
+    StringBuilder text = new StringBuilder();
+    beforePages.forEach(each -> write(each, text));
+    for (List<Line> page : pages) {
+      text.append("\f\n");
+      page.forEach(each -> write(each, text));
+    }
     return text.toString();
+  }
+
+  private static void write(Line line, StringBuilder text) {
+    if (line.kind != Line.TEXT) {
+      text.append(MARK).append(line.kind == Line.ROW ? "r" : line.kind).append(MARK);
+    }
+    text.append(INVISIBLE.matcher(line.text).replaceAll(""));
+    if (!line.spelling.isEmpty()) {
+      text.append(MARK).append('s').append(MARK).append(line.spelling);
+    }
+    text.append('\n');
   }
 }

@@ -1,0 +1,106 @@
+package io.elanus.cli.source;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/// Finds the header row of a sheet, and formats its rows. No file format says which row that is, so
+/// the first rows are held back until their widths tell the titles from the table.
+///
+/// Not thread-safe.
+final class Sheet {
+  private static final int SAMPLE_ROWS = 50;
+  private static final int MAX_NAME_CHARS = 80;
+  private static final Pattern NUMBER = Pattern.compile("(?=.*\\d)\\P{L}++");
+
+  /// A row that has a value.
+  ///
+  /// @param isData whether the row is below the header
+  record Row(long line, List<String> cells, boolean isData) {
+    String text() {
+      return "| " + String.join(" | ", cells) + " |";
+    }
+
+    /// The column with the names of the rows often has no name itself.
+    private long width() {
+      return 1 + cells.stream().skip(1).filter(cell -> !cell.isEmpty()).count();
+    }
+  }
+
+  private final List<Row> sample = new ArrayList<>();
+  private List<String> names = List.of();
+  private String header = "";
+
+  /// Adds a row of cells that are separated by tabs, and returns the rows that are ready.
+  List<Row> add(long line, String cells) {
+    if (!cells.isBlank()) {
+      List<String> values = List.of(cells.stripTrailing().split("\t", -1));
+      sample.add(new Row(line, values, /* isData= */ !names.isEmpty()));
+    }
+    return (names.isEmpty() && sample.size() < SAMPLE_ROWS) ? List.of() : flush();
+  }
+
+  /// Returns the rows that were held back.
+  List<Row> flush() {
+    if (names.isEmpty() && !sample.isEmpty()) {
+      int index = indexOfHeader();
+      names = sample.get(index).cells;
+      header = sample.get(index).text();
+      sample
+          .subList(index + 1, sample.size())
+          .replaceAll(row -> new Row(row.line, row.cells, /* isData= */ true));
+    }
+    List<Row> rows = List.copyOf(sample);
+    sample.clear();
+    return rows;
+  }
+
+  /// The header is the first row of the usual width, or a nearly as wide one above numbers.
+  private int indexOfHeader() {
+    long usual = sample.stream().mapToLong(Row::width).sorted().toArray()[3 * sample.size() / 4];
+    int index = 0;
+    while (sample.get(index).width() < usual
+        && !(3 * sample.get(index).width() > 2 * usual && hasNumber(index + 1))) {
+      index++;
+    }
+    // Above sparse rows, a title or the names of groups of columns can have that width too.
+    while (index + 2 < sample.size()
+        && sample.get(index + 1).width() > sample.get(index).width()
+        && !hasNumber(index + 1)
+        && (hasNumber(index + 2) || sample.get(index).cells.contains(""))) {
+      index++;
+    }
+    return index;
+  }
+
+  private boolean hasNumber(int index) {
+    return sample.get(index).cells.stream().anyMatch(NUMBER.asMatchPredicate());
+  }
+
+  /// Returns the text of the header row, once a row is ready.
+  String header() {
+    return header;
+  }
+
+  /// Returns the values of a row, each after the name of its column.
+  List<String> labeledValues(Row row) {
+    return IntStream.range(0, row.cells.size())
+        .filter(column -> !row.cells.get(column).isEmpty())
+        .mapToObj(column -> labelOf(column) + row.cells.get(column))
+        .toList();
+  }
+
+  private String labelOf(int column) {
+    return (column < names.size() && !names.get(column).isEmpty())
+        ? shorten(names.get(column)) + ": "
+        : "";
+  }
+
+  /// Returns as much of `text` as may be repeated.
+  static String shorten(String text) {
+    return text.length() <= MAX_NAME_CHARS
+        ? text
+        : text.substring(0, text.offsetByCodePoints(MAX_NAME_CHARS, -1)) + "…";
+  }
+}

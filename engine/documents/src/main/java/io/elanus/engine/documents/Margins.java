@@ -1,0 +1,46 @@
+package io.elanus.engine.documents;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/// Recognizes the page numbers and the running headers and footers of a PDF file: lines at the top
+/// or bottom of a page that, but for their numbers, are also there on another page.
+final class Margins {
+  private static final int EDGE_LINES = 2;
+
+  private Margins() {}
+
+  static void mark(List<List<Line>> pages) {
+    List<List<Line>> edges = pages.stream().map(Margins::edgesOf).toList();
+    Map<String, Integer> counts = new HashMap<>();
+    for (List<Line> page : edges) {
+      page.stream()
+          .map(Margins::keyOf)
+          .distinct()
+          .forEach(key -> counts.merge(key, 1, Integer::sum));
+    }
+    for (List<Line> page : edges) {
+      for (Line line : page) {
+        String key = keyOf(line);
+        line.isMarginal = key.isEmpty() || counts.getOrDefault(key, 0) > 1;
+      }
+    }
+  }
+
+  private static List<Line> edgesOf(List<Line> page) {
+    List<Line> lines =
+        page.stream()
+            .filter(line -> line.kind == Line.TEXT && !line.isMarginal && !line.text.isEmpty())
+            .toList();
+    return IntStream.range(0, lines.size())
+        .filter(i -> i < EDGE_LINES || i >= lines.size() - EDGE_LINES)
+        .mapToObj(lines::get)
+        .toList();
+  }
+
+  private static String keyOf(Line line) {
+    return Line.keyOf(line.text).replaceAll("\\d", "");
+  }
+}

@@ -1,0 +1,126 @@
+package io.elanus.engine.documents;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.apache.poi.hslf.usermodel.HSLFSlide;
+import org.apache.poi.hslf.usermodel.HSLFSlideShow;
+import org.apache.poi.ooxml.util.DocumentHelper;
+import org.apache.poi.openxml4j.exceptions.InvalidFormatException;
+import org.apache.poi.openxml4j.opc.OPCPackage;
+import org.apache.poi.openxml4j.opc.PackageAccess;
+import org.apache.poi.openxml4j.opc.PackagePart;
+import org.apache.poi.openxml4j.opc.PackageRelationship;
+import org.apache.poi.openxml4j.opc.PackageRelationshipCollection;
+import org.apache.poi.openxml4j.opc.PackageRelationshipTypes;
+import org.apache.poi.poifs.filesystem.FileMagic;
+import org.apache.poi.poifs.filesystem.POIFSFileSystem;
+import org.w3c.dom.Element;
+import org.w3c.dom.NodeList;
+import org.xml.sax.SAXException;
+
+/// Adds what Tika does not tell about the slides of a PowerPoint file: their titles, and in a
+/// `.pptx` file their order.
+final class Slides {
+  private static final String RELATIONSHIPS =
+      "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
+
+  private Slides() {}
+
+  static void arrange(Path file, List<List<Line>> slides) {
+    try {
+      if (FileMagic.valueOf(file.toFile()) == FileMagic.OLE2) {
+        arrangePpt(file, slides);
+      } else {
+        arrangePptx(file, slides);
+      }
+    } catch (IOException | InvalidFormatException | SAXException | RuntimeException e) {
+      // Tika recovers the text of a damaged file, which is worth more than its titles.
+      slides.stream()
+          .filter(slide -> slide.isEmpty() || slide.getFirst().kind == Line.TEXT)
+          .forEach(slide -> setTitle(slide, ""));
+    }
+  }
+
+  /// Moves the lines of `title`, which is empty if the slide has none, into a heading at its top.
+  static void setTitle(List<Line> slide, String title) {
+    for (String part : title.split("\\v", -1)) {
+      String key = Line.keyOf(part);
+      slide.stream()
+          .filter(line -> !key.isEmpty() && Line.keyOf(line.text).equals(key))
+          .findFirst()
+          .ifPresent(slide::remove);
+    }
+    slide.addFirst(new Line(1, title));
+  }
+
+  private static void arrangePpt(Path file, List<List<Line>> slides) throws IOException {
+    try (POIFSFileSystem container = new POIFSFileSystem(file.toFile(), /* readOnly= */ true);
+        HSLFSlideShow show = new HSLFSlideShow(container)) {
+      for (int i = 0; i < slides.size(); i++) {
+        HSLFSlide slide = show.getSlides().get(i);
+        setTitle(slides.get(i), slide.getTitle() == null ? "" : slide.getTitle());
+      }
+    }
+  }
+
+  /// Tika returns the slides in the order of their relationships, which is not that of the show.
+  private static void arrangePptx(Path file, List<List<Line>> slides)
+      throws IOException, InvalidFormatException, SAXException {
+    try (OPCPackage archive = OPCPackage.open(file.toFile(), PackageAccess.READ)) {
+      PackagePart show =
+          archive.getPartsByRelationshipType(PackageRelationshipTypes.CORE_DOCUMENT).getFirst();
+      PackageRelationshipCollection links = show.getRelationshipsByType(RELATIONSHIPS + "/slide");
+      Map<String, List<Line>> byId = new LinkedHashMap<>();
+      for (int i = 0; i < links.size(); i++) {
+        PackageRelationship link = links.getRelationship(i);
+        setTitle(slides.get(i), titleOf(rootOf(show.getRelatedPart(link))));
+        byId.put(link.getId(), slides.get(i));
+      }
+      List<List<Line>> ordered = new ArrayList<>();
+      for (Element entry : descendants(rootOf(show), "sldId")) {
+        List<Line> slide = byId.remove(entry.getAttributeNS(RELATIONSHIPS, "id"));
+        if (slide != null) {
+          ordered.add(slide);
+        }
+      }
+      ordered.addAll(byId.values());
+      Collections.copy(slides, ordered);
+    }
+  }
+
+  private static String titleOf(Element slide) {
+    StringBuilder title = new StringBuilder();
+    for (Element shape : descendants(slide, "sp")) {
+      if (descendants(shape, "ph").stream()
+          .anyMatch(placeholder -> placeholder.getAttribute("type").matches("title|ctrTitle"))) {
+        for (Element part : descendants(shape, "*")) {
+          if (part.getLocalName().equals("t")) {
+            title.append(part.getTextContent());
+          } else if (part.getLocalName().matches("p|br")) {
+            title.append('\n');
+          }
+        }
+        break;
+      }
+    }
+    return title.toString();
+  }
+
+  private static Element rootOf(PackagePart part) throws IOException, SAXException {
+    try (InputStream in = part.getInputStream()) {
+      return DocumentHelper.readDocument(in).getDocumentElement();
+    }
+  }
+
+  private static List<Element> descendants(Element parent, String name) {
+    NodeList nodes = parent.getElementsByTagNameNS("*", name);
+    return IntStream.range(0, nodes.getLength()).mapToObj(i -> (Element) nodes.item(i)).toList();
+  }
+}
