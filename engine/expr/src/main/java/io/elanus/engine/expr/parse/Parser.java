@@ -116,6 +116,11 @@ final class Parser {
     int from = position;
     Operand left = prefix();
     while (true) {
+      // Checked here, because the operand alone would often fail with a misleading type error.
+      if (peek() == TokenKind.ASSIGN) {
+        throw tokens.failure(
+            position, "use '==' instead of '=' to compare: invalid expression: " + tokens.source());
+      }
       int power = infixPower();
       if (power < minPower) {
         depth--;

@@ -36,6 +36,10 @@ final class TokenBuffer {
     return Objects.requireNonNull(kinds[Math.min(index, size - 1)]);
   }
 
+  String source() {
+    return source;
+  }
+
   String text(int index) {
     int clamped = Math.min(index, size - 1);
     return kinds[clamped] == TokenKind.END
