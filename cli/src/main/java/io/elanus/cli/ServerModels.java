@@ -103,7 +103,7 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
   }
 
   private static boolean isMissing(JsonNode status) {
-    return status.path("state").asString().equals("NotInstalled");
+    return List.of("NotInstalled", "Failed").contains(status.path("state").asString());
   }
 
   /// Installs the models that the functions of `schema` use.
@@ -168,11 +168,15 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
         ApiClient.pause(POLL_INTERVAL);
         status = describe(model);
         // A load balancer may have chosen a proxy that does not know of the download.
-        status = isMissing(status) ? client.rest("models/install", request(model)) : status;
+        if (status.path("state").asString().equals("NotInstalled")) {
+          status = client.rest("models/install", request(model));
+        }
       }
     }
     if (isMissing(status)) {
-      throw new CommandException("the model " + name + " is not installed; see the server's log");
+      String reason = status.path("failReason").asString();
+      throw new CommandException(
+          reason.isEmpty() ? "the model " + name + " is not installed; try again" : reason);
     }
     return new Model(name, status.path("dimension").asInt());
   }

@@ -80,7 +80,11 @@ final class ModelDownload {
 
   ModelStatus status() {
     return new ModelStatus(
-        ModelStatus.State.DOWNLOADING, downloadedBytes.get(), totalBytes.get(), /* dimension= */ 0);
+        ModelStatus.State.DOWNLOADING,
+        downloadedBytes.get(),
+        totalBytes.get(),
+        /* dimension= */ 0,
+        /* failReason= */ "");
   }
 
   /// Installs the model, beside any other weights that have its name. Throws PARAMETER_INVALID if

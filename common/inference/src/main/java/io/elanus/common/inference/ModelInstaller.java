@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +32,8 @@ public final class ModelInstaller implements AutoCloseable {
   /// A repository of Hugging Face, or a subdirectory of the model directory.
   private static final Pattern NAME = Pattern.compile("(\\w[\\w.-]{0,95}/)?\\w[\\w.-]{0,95}");
 
-  private record Job(ModelId model, ModelDownload download, CompletableFuture<Void> done) {
+  private record Job(
+      ModelId model, ModelDownload download, CompletableFuture<Void> done, AtomicBoolean canceled) {
     boolean installs(ModelId wanted) {
       return model.name().equals(wanted.name()) && wanted.accepts(model.digest());
     }
@@ -101,8 +103,8 @@ public final class ModelInstaller implements AutoCloseable {
     return Stream.ofNullable(directory.toFile().list()).flatMap(Stream::of).map(directory::resolve);
   }
 
-  /// Returns the state of a model, and loads it if it is installed. Fails with the error of its
-  /// last download, or with PARAMETER_INVALID if the name is invalid or the model is unusable.
+  /// Returns the state of a model, and loads it if it is installed. Fails with PARAMETER_INVALID if
+  /// the name is invalid, the model is unusable, or this process lacks the libraries to run it.
   public CompletableFuture<ModelStatus> describe(ModelId model, CallContext context) {
     return fetchValid(model)
         .thenApplyAsync(_ -> statusUnlessInstalled(model), blocking)
@@ -112,7 +114,8 @@ public final class ModelInstaller implements AutoCloseable {
                 : models
                     .embed(model, List.of("dimension"), LocalEmbedder.callOf(context))
                     .thenApply(vectors ->
-                        new ModelStatus(ModelStatus.State.READY, 0, 0, vectors.getFirst().length)));
+                        new ModelStatus(
+                            ModelStatus.State.READY, 0, 0, vectors.getFirst().length, "")));
   }
 
   private @Nullable ModelStatus statusUnlessInstalled(ModelId model) {
@@ -133,11 +136,14 @@ public final class ModelInstaller implements AutoCloseable {
 
   private synchronized ModelStatus statusOfMissing(ModelId model) {
     if (job != null && job.installs(model) && job.done.isCompletedExceptionally()) {
-      Throwable failure = job.done.exceptionNow();
-      job = null; // The failure is reported once.
-      throw WireStatus.classify(failure);
+      // The failure stays until the next installation, because several clients may be polling.
+      String reason =
+          job.canceled.get()
+              ? "the download was canceled"
+              : String.valueOf(WireStatus.classify(job.done.exceptionNow()).getMessage());
+      return new ModelStatus(ModelStatus.State.FAILED, 0, 0, 0, reason);
     }
-    return new ModelStatus(ModelStatus.State.NOT_INSTALLED, 0, 0, 0);
+    return new ModelStatus(ModelStatus.State.NOT_INSTALLED, 0, 0, 0, "");
   }
 
   /// Starts the download of a model unless it is installed or being installed, and then behaves
@@ -152,6 +158,21 @@ public final class ModelInstaller implements AutoCloseable {
             },
             blocking)
         .thenCompose(_ -> describe(model, context));
+  }
+
+  /// Ends the download of a model, if one is running, and then behaves like [#describe]. An
+  /// installation that has all of its files completes.
+  public CompletableFuture<ModelStatus> cancel(ModelId model, CallContext context) {
+    return stop(model).handle((_, _) -> model).thenCompose(_ -> describe(model, context));
+  }
+
+  private synchronized CompletableFuture<Void> stop(ModelId model) {
+    if (job == null || !job.installs(model) || job.done.isDone()) {
+      return Futures.done();
+    }
+    job.canceled.set(true);
+    job.download.cancel();
+    return job.done;
   }
 
   private synchronized void start(ModelId model) {
@@ -186,7 +207,8 @@ public final class ModelInstaller implements AutoCloseable {
         new Job(
             model,
             download,
-            CompletableFuture.runAsync(() -> download.run(models, shared, threads), blocking));
+            CompletableFuture.runAsync(() -> download.run(models, shared, threads), blocking),
+            new AtomicBoolean());
   }
 
   private CompletableFuture<Void> fetchValid(ModelId model) {
@@ -197,6 +219,7 @@ public final class ModelInstaller implements AutoCloseable {
       throw DbException.invalid(
           "the model name must be NAME or OWNER/NAME, such as Xenova/all-MiniLM-L6-v2");
     }
+    LocalModels.checkRuntime(); // Before a download that would be in vain.
     return fetch(shared, model.name(), blocking);
   }
 

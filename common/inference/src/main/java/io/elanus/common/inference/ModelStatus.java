@@ -5,11 +5,16 @@ package io.elanus.common.inference;
 /// @param downloadedBytes the progress of its download, or 0 if it is not downloading
 /// @param totalBytes the size of the files whose download has started
 /// @param dimension the length of its embeddings, or 0 unless it is ready
-public record ModelStatus(State state, long downloadedBytes, long totalBytes, int dimension) {
+/// @param failReason why its download has failed, or empty
+public record ModelStatus(
+    State state, long downloadedBytes, long totalBytes, int dimension, String failReason) {
   /// The stages of an installation.
   public enum State {
     NOT_INSTALLED,
     DOWNLOADING,
+
+    /// Not installed, and the last download of this process has failed or was canceled.
+    FAILED,
     READY
   }
 }

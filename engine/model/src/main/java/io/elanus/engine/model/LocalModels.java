@@ -128,6 +128,12 @@ public final class LocalModels implements AutoCloseable {
     return run(model, new Input(query, /* prompt= */ "", texts), call, score -> score[0]);
   }
 
+  /// Throws PARAMETER_INVALID if the optional libraries that run models are missing, or do not
+  /// exist for this platform.
+  public static void checkRuntime() {
+    WorkerCommand.checkRuntime();
+  }
+
   /// Returns the model directory, or throws PARAMETER_INVALID if there is none.
   public Path directory() {
     if (rootDirectory.isEmpty()) {

@@ -95,7 +95,7 @@ final class WorkerCommand {
   ///   for this platform
   static ProcessBuilder of(String name, ModelDirectory files, long limitBytes, Path temporary)
       throws IOException {
-    checkPlatform(System.getProperty("os.name"), System.getProperty("os.arch"));
+    checkRuntime();
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(JVM_OPTIONS);
@@ -122,6 +122,11 @@ final class WorkerCommand {
     builder.environment().keySet().removeIf(WorkerCommand::isServerVariable);
     builder.environment().put("MALLOC_ARENA_MAX", "1");
     return builder;
+  }
+
+  static void checkRuntime() {
+    checkPlatform(System.getProperty("os.name"), System.getProperty("os.arch"));
+    oneClassPerLibrary();
   }
 
   static void checkPlatform(String system, String architecture) {

@@ -21,6 +21,14 @@ final class ModelRoutes {
 
   List<RestRoute> routes() {
     return List.of(
+        RestRoute.post("/models/cancel_install", Operation.INSTALL_MODEL)
+            .summary("Ends the download of a model")
+            .required("modelName")
+            .optional("modelDigest", "modelRevision")
+            .handler(call ->
+                proxy
+                    .cancelModelInstall(call.context(), modelOf(call))
+                    .thenApply(ModelRoutes::toJson)),
         RestRoute.post("/models/describe", Operation.DESCRIBE_MODEL)
             .summary("Returns the state and the dimension of a local model")
             .required("modelName")
@@ -52,6 +60,7 @@ final class ModelRoutes {
             .put("state", model.state())
             .put("downloadedBytes", model.downloadedBytes())
             .put("totalBytes", model.totalBytes())
-            .put("dimension", model.dimension()));
+            .put("dimension", model.dimension())
+            .put("failReason", model.failReason()));
   }
 }

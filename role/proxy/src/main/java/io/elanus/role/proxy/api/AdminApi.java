@@ -66,10 +66,14 @@ public interface AdminApi {
   /// Starts to download a model. Requires an administrator.
   CompletableFuture<LocalModel> installModel(CallContext context, ModelId model);
 
-  /// A local model whose `state` is `NotInstalled`, `Downloading` or `Ready`. A download has
-  /// received `downloadedBytes` of `totalBytes`, and a ready model returns vectors of length
-  /// `dimension`.
-  record LocalModel(String state, long downloadedBytes, long totalBytes, int dimension) {}
+  /// Ends this proxy's download of a model, if one is running. Requires an administrator.
+  CompletableFuture<LocalModel> cancelModelInstall(CallContext context, ModelId model);
+
+  /// A local model whose `state` is `NotInstalled`, `Downloading`, `Failed` or `Ready`. A download
+  /// has received `downloadedBytes` of `totalBytes`, a failed one has a `failReason`, and a ready
+  /// model returns vectors of length `dimension`.
+  record LocalModel(
+      String state, long downloadedBytes, long totalBytes, int dimension, String failReason) {}
 
   /// Runs a replication request of an operator or of another cluster. Requires an administrator.
   CompletableFuture<ReplicationResponse> replicate(CallContext context, ReplicationRequest request);

@@ -330,14 +330,31 @@ final class RequestDispatcher implements ProxyApi {
         .thenApply(RequestDispatcher::toLocalModel);
   }
 
+  @Override
+  public CompletableFuture<LocalModel> cancelModelInstall(CallContext context, ModelId model) {
+    return pipeline
+        .run(
+            Operation.INSTALL_MODEL,
+            context,
+            AccessRule.admin(),
+            () -> deps.models().installer().cancel(model, context))
+        .thenApply(RequestDispatcher::toLocalModel);
+  }
+
   private static LocalModel toLocalModel(ModelStatus status) {
     String state =
         switch (status.state()) {
           case NOT_INSTALLED -> "NotInstalled";
           case DOWNLOADING -> "Downloading";
+          case FAILED -> "Failed";
           case READY -> "Ready";
         };
-    return new LocalModel(state, status.downloadedBytes(), status.totalBytes(), status.dimension());
+    return new LocalModel(
+        state,
+        status.downloadedBytes(),
+        status.totalBytes(),
+        status.dimension(),
+        status.failReason());
   }
 
   @Override
