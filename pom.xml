@@ -118,10 +118,11 @@
     <!-- The version that jetcd brings. -->
     <failsafe.version>3.3.2</failsafe.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
-    <!-- The web console's libraries. The files of Preact and umap-js are checked in; see decision 0017. -->
+    <!-- The web console's libraries. The files of Preact, Papa Parse and umap-js are checked in; see decision 0017. -->
     <preact.version>10.29.8</preact.version>
     <htm.version>3.1.1</htm.version>
     <uplot.version>1.6.30</uplot.version>
+    <papaparse.version>5.7.2</papaparse.version>
     <umap-js.version>1.4.0</umap-js.version>
     <jmh.version>1.37</jmh.version>
     <lint.flags>-Xlint:all,-processing,-serial,-classfile,-path</lint.flags>

@@ -172,6 +172,8 @@ stage_examples() {
 ## The command line, the web console and monitoring
 stage_commands() {
   prepare_server
+  install_model
+  export MODELS=$work/models
   [ -n "$LONG" ] || use_quick_compiler # The large imports are compute-bound.
   run_pytest 2 -m 'not deadline' test/e2e --ignore=test/e2e/test_release.py
 }

@@ -143,7 +143,7 @@ def write_inventory(image):
 
     java = re.search('JAVA_VERSION="(.*)"', (image / "runtime/release").read_text())[1]
     components = [component("openjdk", java, ["GPL-2.0-only WITH Classpath-exception-2.0"], purl=f"pkg:generic/openjdk@{java}")]
-    for name, license_name in ("preact", "MIT"), ("htm", "Apache-2.0"), ("uplot", "MIT"), ("umap-js", "Apache-2.0"):
+    for name, license_name in ("preact", "MIT"), ("htm", "Apache-2.0"), ("uplot", "MIT"), ("papaparse", "MIT"), ("umap-js", "Apache-2.0"):
         version = re.search(f"<{name}.version>(.*)</", (ROOT / "pom.xml").read_text())[1]
         components.append(component(name, version, [license_name], purl=f"pkg:npm/{name}@{version}"))
     notices = [(ROOT / "dist/NOTICE").read_text()]

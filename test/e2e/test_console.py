@@ -1,10 +1,11 @@
 """Drives the web console in headless Chromium. Requires playwright, pymilvus, and chromium and openssl on the PATH.
 
 Every test with a `page` fails on an error in the browser's console, an alert, or a request to another host. Set $SCREENSHOTS
-to a directory to keep pictures of each view.
+to a directory to keep pictures of each view. $MODELS/MiniLM must have the files of the default model, as `.ci/run commands` provides.
 """
 import contextlib
 import csv
+import http.server
 import json
 import os
 import random
@@ -18,17 +19,20 @@ import time
 import urllib.parse
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 from playwright.sync_api import expect, sync_playwright
 
 from harness import ELANUS, LONG, ROOT, CallFailed, rest
+from harness.process import free_port
 from harness.server import standalone
 
 HOSTILE = '"><img src=x onerror=alert(1)><script>alert(2)</script>${7*7}'
 LARGE_KEY = 2 ** 62 + 1
 FILMS = "films_and_series_catalog_2021"
 MODELS = ROOT / "test/testkit/src/main/resources/io/elanus/testkit/models"
+DEFAULT_MODEL = Path(os.environ.get("MODELS", ROOT / "target/ci/models")) / "MiniLM"
 SAMPLE = "sample_dictionary"
 LAPTOP, PHONE = 1360, 390
 VIEWS = ["Collections", "Search", "Jobs", "REST API", "Usage", "Overview", "Cluster", "Broadcasts", "Channels"]
@@ -394,8 +398,12 @@ def test_actions_take_effect_only_when_confirmed(page, site):
     act(page, "Release")
     expect(page.locator(".stat", has_text="State")).to_contain_text("not loaded")
 
+    site.rest("collections/create", dbName="work", collectionName="later", dimension=2)
+    site.rest("collections/create", dbName="work", collectionName="last", dimension=2)
+    for name in "last", "later":
+        site.rest("collections/drop", dbName="work", collectionName=name)
     act(page, "Drop", typed="notes")
-    expect(row(page, "work.notes")).to_be_visible()
+    expect(page.get_by_role("cell", name="work.")).to_have_text(["work.notes", "work.later", "work.last"])
     assert site.rest("collections/list", dbName="work") == []
     screenshot(page, "dropped")
     act(page, "Undrop", newCollectionName="restored")
@@ -470,6 +478,290 @@ def test_from_an_empty_server_to_a_search_its_map_and_its_code(page, run_code, t
         page.goto("about:blank")
 
 
+class Hub(http.server.BaseHTTPRequestHandler):
+    """Serves the default model, but only the first 40 MB of its weights until `server.resume` is set."""
+
+    def do_GET(self):
+        file = DEFAULT_MODEL / self.path.split("/resolve/main/")[1]
+        content = file.read_bytes() if file.exists() else b""
+        self.send_response(200 if content else 404)
+        self.send_header("Content-Length", len(content))
+        self.end_headers()
+        with contextlib.suppress(OSError):  # The download was canceled.
+            self.wfile.write(content[:40 << 20])
+            if len(content) > 40 << 20:
+                self.server.downloads += 1
+                self.server.resume.wait()
+                self.wfile.write(content[40 << 20:])
+
+
+@contextlib.contextmanager
+def model_hub(port):
+    assert DEFAULT_MODEL.is_dir(), f"{DEFAULT_MODEL} is missing"
+    with http.server.ThreadingHTTPServer(("127.0.0.1", port), Hub) as hub:
+        hub.resume, hub.downloads = threading.Event(), 0
+        threading.Thread(target=hub.serve_forever, daemon=True).start()
+        try:
+            yield hub
+        finally:
+            hub.resume.set()
+            hub.shutdown()
+
+
+def choose_file(page, name, content):
+    """Chooses a file in the dialog that adds one, which it opens if necessary, and returns the dialog."""
+    dialog = page.get_by_role("dialog")
+    if dialog.count() == 0:
+        press(page, "Add a file")
+    content = content.encode() if isinstance(content, str) else content
+    dialog.locator("[type=file]").set_input_files({"name": name, "mimeType": "text/plain", "buffer": content})
+    return dialog
+
+
+def expect_outcomes(page, *outcomes):
+    expect(page.get_by_role("list", name="Result").get_by_role("listitem")).to_have_text(list(outcomes))
+
+
+def expect_problems(page, problems):
+    """Checks the table of bad lines against a dictionary from lines to a part of their problem."""
+    table = page.get_by_role("dialog").locator("tbody")
+    expect(table.locator("td:first-child")).to_have_text([str(line) for line in problems])
+    expect(table.locator("td:last-child")).to_contain_text(list(problems.values()))
+
+
+def fail_and_cancel_the_download(page, server, port):
+    """Watches from two tabs. Starts on the sample's search page, while nothing listens on the hub's `port`."""
+    offer = page.get_by_role("region", name="Model")
+    press(offer, "Download the model (87 MB)")
+    expect(offer.get_by_role("alert")).to_contain_text("the server cannot connect to it; set HTTPS_PROXY")
+    screenshot(page, "model-offline")
+    other = page.context.new_page()
+    visit(other, server, f"collection?name={SAMPLE}")
+    press(other, "Insert row")
+    expect(other.get_by_role("alert")).to_contain_text("cannot connect")
+    with model_hub(port):
+        press(offer, "Download the model (87 MB)")
+        expect(other.get_by_role("progressbar", name="41 of 87 MB")).to_be_visible()
+        page.reload()
+        expect(offer).to_contain_text("41 of 87 MB")
+        press(other, "Cancel the download")
+        expect(offer).to_contain_text("The last download was canceled.")
+        assert [path for path in server.data.glob("models/**/*") if path.is_file()] == []
+        other.close()
+    search(page, "an animal that lives in the ocean")
+
+
+def download_the_model(page, server, port):
+    offer = page.get_by_role("region", name="Model")
+    with model_hub(port) as hub:
+        press(offer, "Download the model (87 MB)")
+        expect(offer).to_contain_text("41 of 87 MB")
+        assert server.rest("models/install", modelName="Xenova/all-MiniLM-L6-v2")["state"] == "Downloading"
+        screenshot(page, "model-download")
+        hub.resume.set()
+        expect(offer).to_be_hidden()
+        assert hub.downloads == 1, "the second request has joined the first"
+
+
+def expect_no_download_without_the_admin_role(page, server):
+    server.rest("users/create", userName="ann", password="secret")
+    server.rest("roles/create", roleName="reader")
+    server.rest("roles/grant_privilege_v2", roleName="reader", privilege="CollectionReadOnly", dbName="default", collectionName=SAMPLE)
+    server.rest("users/grant_role", userName="ann", roleName="reader")
+    page.goto(f"{server.management_uri}/#/search?name={SAMPLE}")
+    sign_in(page, "ann:secret")
+    offer = page.get_by_role("region", name="Model")
+    expect(offer).to_contain_text("requires root or the admin role, which ann does not have")
+    expect(offer.get_by_role("button")).to_have_count(0)
+    screenshot(page, "model-denied")
+    with pytest.raises(CallFailed, match="403"):
+        rest.call(server.uri, "models/cancel_install", {"modelName": "a/b"}, {"Authorization": "Bearer ann:secret"}, 60)
+
+
+@pytest.mark.parametrize("token", ["", "root:Milvus"], ids=["open", "authenticated"])
+def test_own_questions_and_own_rows_are_searched_by_meaning(page, tmp_path, token):
+    port, titles = free_port(), page.locator(".hits .title")
+    environment = os.environ | {"XDG_CACHE_HOME": str(tmp_path / "cache")}
+    with standalone(tmp_path, f"elanus.model.hub=http://127.0.0.1:{port}", token=token, environment=environment) as server:
+        visit(page, server)
+        press(page, "Create collection")
+        expect(submit(page, "Create", collectionName="early").get_by_role("alert")).to_contain_text("must be installed first")
+        screenshot(page, "create-without-model")
+        press(page, "Cancel")
+        press(page, "Load the sample")
+        expect(page.get_by_role("region", name="Model")).to_contain_text("typed text is searched by keywords, not by meaning")
+        expect(page.get_by_label("Filter")).to_have_attribute("placeholder", re.compile(r'For example: category == "\w+"'))
+        search(page, "an animal that lives in the ocean")
+        expect(page.get_by_role("heading", name="by keywords")).to_be_visible()
+        expect(titles.filter(has_text="hippopotamus")).to_be_visible()
+        screenshot(page, "model-offer")
+        if token:
+            with page.context.new_page() as other:
+                expect_no_download_without_the_admin_role(other, server)
+        else:
+            fail_and_cancel_the_download(page, server, port)
+        download_the_model(page, server, port)
+        expect(page.get_by_role("heading", name="by meaning")).to_be_visible()
+        expect(page.locator(".hits .text").first).to_contain_text("whale")
+        assert not {"hippopotamus", "cottager"} & set(titles.all_inner_texts()[:5])
+        screenshot(page, "model-installed")
+        page.get_by_label("Filter").fill('category = "food"')
+        press(page, "Search")
+        expect(page.get_by_role("alert")).to_contain_text("use '==' instead of '='")
+
+        go(page, "Collections")
+        press(page, "Create collection")
+        screenshot(page, "create-text")
+        submit(page, "Create", collectionName="faq")
+        press(page, "Insert row")
+        screenshot(page, "insert-text")
+        expect(submit(page, "Insert", text="Our office is closed on public holidays.")).to_be_hidden()
+        content = ('answer,topic\nReset your password on the account page.,login\n,empty\n"Orders ship\nwithin two days.",delivery\n'
+                   "We refund, in cash,money\nWe accept credit cards.,money\nWe accept credit cards.,money\n")
+        dialog = choose_file(page, "faq.csv", content)
+        expect(dialog.get_by_role("alert")).to_contain_text('no column "text"')
+        dialog.get_by_label("Column for text").select_option("answer")
+        expect_problems(page, {3: "text has no value", 6: "The header has 2 columns, but this row has 3"})
+        screenshot(page, "file-checked")
+        press(dialog, "Add 4 rows")
+        invalid = "Not stored, because of a problem: 2 rows, lines 3, 6"
+        expect_outcomes(page, "Stored: 4 rows, lines 2, 4–5, 7–8", invalid)
+        screenshot(page, "file-stored")
+
+        # The corrected file adds only the corrected row, although it has no keys.
+        page.reload()
+        choose_file(page, "faq.csv", content.replace("We refund, in cash", '"We refund, in cash"').replace("answer", "text"))
+        press(dialog, "Add 5 rows")
+        expect_outcomes(page, "Stored: 1 row, line 6", "Skipped, because the primary key exists: 4 rows, lines 2, 4–5, 7–8",
+                        "Not stored, because of a problem: 1 row, line 3")
+        press(dialog, "Close")
+        expect(page.get_by_role("button", name="Edit")).to_have_count(6)
+        screenshot(page, "file-rows")
+        page.get_by_role("link", name="search", exact=True).click()
+        for question, answer in ("When will my package arrive?", "Orders ship"), ("Can I visit you at Christmas?", "public holidays"):
+            search(page, question)
+            expect(page.locator(".hits li").first).to_contain_text(answer)
+        screenshot(page, "file-search")
+        page.goto("about:blank")
+
+
+def test_the_sample_names_the_missing_extra(page, tmp_path):
+    home = Path(ELANUS).resolve().parents[1]
+    libraries = (home / "dist/target/elanus" if (home / "dist").is_dir() else home) / "lib"
+    subprocess.run([ELANUS, "version"], check=True, capture_output=True)  # Builds a checkout.
+    shutil.copytree(libraries, tmp_path / "lib", ignore=shutil.ignore_patterns("onnxruntime*"), copy_function=os.symlink)
+    (tmp_path / "bin").mkdir()
+    with standalone(tmp_path / "server", launcher=shutil.copy(ELANUS, tmp_path / "bin")) as server:
+        visit(page, server)
+        press(page, "Load the sample")
+        offer = page.get_by_role("region", name="Model")
+        expect(offer).to_contain_text("It lacks the models extra")
+        expect(offer.get_by_role("button")).to_have_count(0)
+        search(page, "aircraft")
+        expect(page.locator(".hits mark").first).to_have_text("aircraft")
+        screenshot(page, "model-extra")
+        page.goto("about:blank")
+
+
+@pytest.fixture
+def table(page, cinema, request):
+    """Opens the rows of a new collection, and returns a function that reads them. The parameter tells whether it generates keys."""
+    if "files" not in cinema.rest("databases/list"):
+        cinema.rest("databases/create", dbName="files")
+    name = {"dbName": "files", "collectionName": re.sub(r"\W", "", request.node.name)}
+    fields = [{"fieldName": "id", "dataType": "Int64", "isPrimary": True},
+              {"fieldName": "text", "dataType": "VarChar", "elementTypeParams": {"max_length": 100, "enable_analyzer": True}},
+              {"fieldName": "seen", "dataType": "Timestamptz", "nullable": True},
+              {"fieldName": "words", "dataType": "SparseFloatVector"}]
+    functions = [{"name": "bm25", "type": "BM25", "inputFieldNames": ["text"], "outputFieldNames": ["words"]}]
+    generates_keys = getattr(request, "param", False)
+    schema = {"fields": fields, "functions": functions, "enableDynamicField": not generates_keys, "autoID": generates_keys}
+    indexes = [{"fieldName": "words", "indexType": "AUTOINDEX", "metricType": "BM25"}]
+    cinema.rest("collections/create", schema=schema, indexParams=indexes, **name)
+    visit(page, cinema, f"collection?db=files&name={name['collectionName']}")
+    return lambda *output: cinema.rest("entities/query", outputFields=output, limit=2000, consistencyLevel="Strong", **name)
+
+
+def test_a_csv_file_is_stored_exactly_and_its_bad_lines_are_named(page, table):
+    quoted = HOSTILE.replace('"', '""')
+    lines = [f'\ufeffid;text;seen;zip;year;"{quoted}"', f'{LARGE_KEY};"one;\r\ntwo";;01234;1999;"{quoted}"', "", "x;bad key;;;;",
+             f"{2 ** 63};large key;;;;", f"4;{'é' * 51};;;;", f"{LARGE_KEY};again;;;;", "5;bad time;yesterday;;;", f'"{quoted}";;;;;',
+             f"{LARGE_KEY - 1};東京;;5;2000;last\n6;mixed;;;;", '7;"never closed;;;;', "8;swallowed;;;;"]
+    dialog = choose_file(page, "rows.csv", "\r\n".join(lines))
+    problems = {5: "id must be an integer", 6: "64 bits", 7: "102 bytes, but at most 100", 8: "Line 2 has the same id",
+                10: "onerror", "13–14": "not closed"}
+    expect_problems(page, problems)
+    press(dialog, "Add 4 rows")
+    expect_outcomes(page, "Stored: 3 rows, lines 2–3, 11–12", "Not stored, because of a problem: 7 rows, lines 5–10, 13–14")
+    expect(dialog.get_by_role("row").filter(has_text="yesterday").get_by_role("cell").first).to_have_text("9")
+    screenshot(page, "file-problems")
+    assert page.locator("main img, main script").count() == 0
+    assert table("text", "$meta") == [{"id": 6, "text": "mixed"},
+                                      {"id": LARGE_KEY - 1, "text": "東京", "zip": "5", "year": 2000, HOSTILE: "last"},
+                                      {"id": LARGE_KEY, "text": "one;\r\ntwo", "zip": "01234", "year": 1999, HOSTILE: HOSTILE}]
+
+
+def test_json_lines_other_encodings_and_unusable_files(page, table):
+    for name, content, error in (("a.pdf", "x", "must end with .csv"), ("a.csv", "id,text\n", "no rows"), ("a.json", "[]", "JSON array"),
+                                 ("a.csv", "id,text,id\n1,a,1", '"id" twice'), ("a.csv", "id,text,words\n1,a,b", 'computes "words"'),
+                                 ("a.csv", "id\n" + "1\n" * 100_001, "more than 100,000 rows"),
+                                 ("a.csv", "id,text\n1,a".encode("utf-16-le"), "Line 1 is not UTF-8"),
+                                 ("a.csv", "id,text\n1,a\n2,café".encode("cp1252"), "Line 3 is not UTF-8")):
+        dialog = choose_file(page, name, content)
+        expect(dialog.get_by_role("alert")).to_contain_text(error)
+    dialog.get_by_label("Encoding").select_option("windows-1252")
+    press(dialog, "Add 2 rows")
+    expect_outcomes(page, "Stored: 2 rows, lines 2–3")
+    choose_file(page, "a.tsv", "\tid\ttext\t\r0\t3\tПривет, мир\t".encode("utf-16"))
+    press(dialog, "Add 1 row")
+    expect_outcomes(page, "Stored: 1 row, line 2")
+    last = {"id": LARGE_KEY, "text": "a", "n": [LARGE_KEY], "__proto__": {"a": None}}
+    choose_file(page, "a.jsonl", f'\ufeff{{"id": 1, "text": "b"}}\r\n\n{{"id": 4,\n7\n{{"id": 5}}\n{json.dumps(last)}')
+    expect_problems(page, {3: "not JSON", 4: "not a JSON object", 5: "text has no value"})
+    press(dialog, "Add 2 rows")
+    expect_outcomes(page, "Stored: 1 row, line 6", "Skipped, because the primary key exists: 1 row, line 1",
+                    "Not stored, because of a problem: 3 rows, lines 3–5")
+    assert table("text", "$meta") == [{"id": 1, "text": "a"}, {"id": 2, "text": "café"},
+                                      {"id": 3, "text": "Привет, мир", "column_1": 0}, last]
+
+
+@pytest.mark.parametrize("table", [True], indirect=True)
+def test_a_lost_response_and_a_stop_duplicate_no_row(page, table):
+    expect(choose_file(page, "a.csv", "text,other\na,b").get_by_role("alert")).to_contain_text('no field "other"')
+    # The server applies each request, but the page receives only the first response until `losing` ends.
+    page.evaluate("""() => {
+        const original = fetch;
+        let inserts = 0;
+        window.losing = true;
+        window.fetch = async (path, options) => {
+            const response = await original(path, options);
+            if (path.endsWith('/insert') && ++inserts > 1) {
+                if (losing) throw new TypeError('lost');
+                if (window.holding) await new Promise(resolve => window.release = resolve);
+            }
+            return response;
+        };
+    }""")
+    texts = [f"row {i}" for i in range(1600)]
+    dialog = choose_file(page, "a.csv", "\n".join(["text", *texts]))
+    press(dialog, "Add 1,600 rows")
+    expect_outcomes(page, "Stored: 500 rows, lines 2–501", "Possibly stored, but not confirmed: 500 rows, lines 502–1001",
+                    "Not stored yet: 600 rows, lines 1002–1601")
+    screenshot(page, "file-lost")
+    page.evaluate("losing = false; holding = true")
+    press(dialog, "Continue with 1,100 rows")
+    while not page.evaluate("'release' in window"):
+        page.evaluate("() => new Promise(requestAnimationFrame)")
+    screenshot(page, "file-progress")
+    press(dialog, "Stop")
+    page.evaluate("holding = false; release()")
+    expect_outcomes(page, "Stored: 1,000 rows, lines 2–1001", "Not stored yet: 600 rows, lines 1002–1601")
+    assert len(table("text")) == 1000
+    press(dialog, "Continue with 600 rows")
+    expect_outcomes(page, "Stored: 1,600 rows, lines 2–1601")
+    assert sorted(each["text"] for each in table("text")) == sorted(texts)
+
+
 def test_the_code_of_a_search_keeps_large_keys_and_quotes(page, site, run_code):
     visit(page, site, f"search?name=birds&row={LARGE_KEY}")
     page.get_by_label("Filter").fill(r"""text != "it's $HOME \\u0022 `é`" and id > 25""")
@@ -535,6 +827,7 @@ def test_forms_create_a_collection_and_change_its_rows(page, site):
     stored = lambda: site.rest("entities/query", consistencyLevel="Strong", **notes)
     visit(page, site, "collections?db=forms")
     press(page, "Create collection")
+    page.get_by_label("Rows have").select_option("My own vectors")
     for _ in range(3):
         press(page, "Add a field")
     fields = {"field0": "text", "type0": "Text with keyword search", "field1": "likes", "type1": "Integer",
@@ -580,7 +873,7 @@ def test_forms_create_a_collection_and_change_its_rows(page, site):
     expect(page.get_by_role("button", name="Edit")).to_have_count(1)
     page.get_by_role("link", name="forms").click()
     press(page, "Create collection")
-    expect(submit(page, "Create", collectionName="notes", dim="2")).to_contain_text("already exists")
+    expect(submit(page, "Create", collectionName="notes")).to_contain_text("already exists")
 
 
 def test_forms_neither_confuse_rows_with_one_key_nor_change_line_breaks(page, site):
@@ -824,7 +1117,7 @@ def test_actions_need_the_privileges_of_the_user(page, cinema):
     press(page, "Load the sample")
     expect(page.get_by_role("alert")).to_contain_text("permission deny")
     press(page, "Create collection")
-    expect(submit(page, "Create", collectionName="mine", dim="2")).to_contain_text("permission deny")
+    expect(submit(page, "Create", collectionName="mine", source="My own vectors", dim="2")).to_contain_text("permission deny")
     press(page, "Cancel")
     page.get_by_role("link", name="reviews").click()
 

@@ -74,12 +74,14 @@ public final class Console implements HttpHandler.Admitting {
   ///
   /// @param user empty without authentication; null if a login is required
   /// @param monitor whether the user may see the state of the whole cluster
+  /// @param admin whether the user is an administrator, and so may install models
   /// @param dataUnavailable why collections cannot be reached on this port, or null
   /// @param clientUri the address of the client port, or null if collections cannot be reached
   /// @param publicPassword whether root has the default password; only administrators are told
   record Session(
       @Nullable String user,
       boolean monitor,
+      boolean admin,
       @Nullable String dataUnavailable,
       @Nullable String clientUri,
       String version,
@@ -164,6 +166,7 @@ public final class Console implements HttpHandler.Admitting {
                   new Session(
                       /* user= */ null,
                       /* monitor= */ false,
+                      /* admin= */ false,
                       /* dataUnavailable= */ null,
                       /* clientUri= */ null,
                       /* version= */ "",
@@ -190,6 +193,7 @@ public final class Console implements HttpHandler.Admitting {
     return new Session(
         user,
         /* monitor= */ access != ManagementAccess.NONE,
+        /* admin= */ access == ManagementAccess.ADMIN,
         data instanceof Data.Unavailable(String reason) ? reason : null,
         data instanceof Data.Available available ? available.clientUri() : null,
         version,

@@ -3,17 +3,29 @@
 import * as api from './api.js';
 import {Alert, Empty, Field, html, link, useRef, useState} from './ui.js';
 
-/** A dialog that calls `run` with the values of its inputs when it is confirmed, and stays open to show a failure. */
-export function Confirmation({verb, name, title = `${verb} ${name}?`, isDestructive, run, onClose, children}) {
+/** A modal form, which Escape closes unless it `isLocked`. Its only child is a function of the function that closes it. */
+export function Dialog({title, isWide, isLocked, onSubmit, onClose, children}) {
   const dialog = useRef();
-  const [{isRunning, error}, setState] = useState({});
   preactHooks.useLayoutEffect(() => dialog.current.showModal(), []);
   // The close event comes later, and could dismiss the next dialog.
   const close = () => {
     dialog.current?.close();
     onClose();
   };
-  const submit = async event => {
+  return html`
+    <dialog ref=${dialog} class=${isWide ? 'wide' : ''} aria-labelledby="question" onClose=${event => event.target.isConnected && onClose()}
+            onCancel=${event => isLocked && event.target === dialog.current && event.preventDefault()}>
+      <form onSubmit=${event => onSubmit(event, close)}>
+        <h2 id="question">${title}</h2>
+        ${children(close)}
+      </form>
+    </dialog>`;
+}
+
+/** A dialog that calls `run` with the values of its inputs when it is confirmed, and stays open to show a failure. */
+export function Confirmation({verb, name, title = `${verb} ${name}?`, isDestructive, run, onClose, children}) {
+  const [{isRunning, error}, setState] = useState({});
+  const submit = async (event, close) => {
     event.preventDefault();
     setState({isRunning: true});
     try {
@@ -25,18 +37,14 @@ export function Confirmation({verb, name, title = `${verb} ${name}?`, isDestruct
     }
   };
   return html`
-    <dialog ref=${dialog} aria-labelledby="question" onClose=${event => event.target.isConnected && onClose()}
-            onCancel=${event => isRunning && event.preventDefault()}>
-      <form onSubmit=${submit}>
-        <h2 id="question">${title}</h2>
-        ${children}
-        <${Alert} error=${error} />
-        <div class="buttons">
-          <button type="button" disabled=${isRunning} onClick=${close}>Cancel</button>
-          <button class=${isDestructive ? 'primary danger' : 'primary'} disabled=${isRunning}>${verb}</button>
-        </div>
-      </form>
-    </dialog>`;
+    <${Dialog} title=${title} isLocked=${isRunning} onSubmit=${submit} onClose=${onClose}>${close => html`
+      ${children}
+      <${Alert} error=${error} />
+      <div class="buttons">
+        <button type="button" disabled=${isRunning} onClick=${close}>Cancel</button>
+        <button class=${isDestructive ? 'primary danger' : 'primary'} disabled=${isRunning}>${verb}</button>
+      </div>`}
+    <//>`;
 }
 
 // The consequence of each action, and the message after it.

@@ -1,4 +1,5 @@
-// Calls to the management port. Every function rejects with an Error whose message can be shown to the user.
+// Calls to the management port. Every function rejects with an Error whose message can be shown to the user,
+// and which has the `code` of the REST API if the server has sent one.
 
 import {parseExactly} from './values.js';
 
@@ -28,7 +29,7 @@ function expire() {
   return new Error('The session has expired.');
 }
 
-async function fetchText(path, body) {
+async function fetchText(path, body, headers) {
   let response;
   try {
     response = await fetch(path, {
@@ -36,7 +37,7 @@ async function fetchText(path, body) {
       body,
       // These keep the browser from adding a password that it has cached, and from prompting for one. Omitting credentials
       // would do the same, but would also withhold the certificate for mutual TLS.
-      headers: {Authorization: sessionStorage.getItem(CREDENTIALS) ?? '', 'X-Requested-With': 'console'},
+      headers: {Authorization: sessionStorage.getItem(CREDENTIALS) ?? '', 'X-Requested-With': 'console', ...headers},
       cache: 'no-store',
       signal: AbortSignal.timeout(TIMEOUT_MS),
     });
@@ -49,10 +50,10 @@ async function fetchText(path, body) {
   return text;
 }
 
-export async function get(path, body, parser = parse) {
-  const text = await fetchText(path, body), json = parse(text);
+export async function get(path, body, parser = parse, headers = {}) {
+  const text = await fetchText(path, body, headers), json = parse(text);
   if (json.code === NEED_AUTHENTICATE) throw expire();
-  if (json.code) throw new Error(json.message);
+  if (json.code) throw Object.assign(new Error(json.message), {code: json.code});
   return parser === parse ? json : parser(text);
 }
 
@@ -68,6 +69,9 @@ export const call = (route, request = {}) => get(BASE + 'rest/' + route, JSON.st
 
 /** Calls a route of the REST API and returns its `data`. */
 export const rest = async (route, request) => (await call(route, request)).data;
+
+/** Sends the JSON text of a write, which the server applies only once for the same `key`, and returns its `data`. */
+export const writeOnce = async (route, body, key) => (await get(BASE + 'rest/' + route, body, parse, {'Idempotency-Key': key})).data;
 
 /** Returns the totals of /metrics as a Map from each name to a list of {labels, value}. */
 export async function metrics() {
@@ -95,6 +99,23 @@ export function keyFilter(collection, keys) {
   return {filter: `${name} in {keys}`, exprParams: {keys: type === 'Int64' ? parseExactly(`[${keys}]`) : keys}};
 }
 
+/** Returns the partitions that a request can name, or undefined if the server chooses them. */
+export const partitionsOf = (dbName, {collectionName, partitionsNum, fields}) =>
+  (partitionsNum === 1 || fields.some(field => field.partitionKey) ? undefined : rest('partitions/list', {dbName, collectionName}));
+
+/** Queries the rows with the primary `keys`. The partitions are named, because a query would skip those that are not loaded. */
+export async function queryKeys(dbName, collection, keys, members) {
+  const request = {
+    dbName, collectionName: collection.collectionName, ...keyFilter(collection, keys), ...members,
+    partitionNames: members.partitionNames ?? await partitionsOf(dbName, collection), consistencyLevel: 'Strong',
+  };
+  try {
+    return await rest('entities/query', request);
+  } catch (error) {
+    throw error.message.includes('partition not loaded') ? new Error('Load all partitions first, because any of them may have this key.') : error;
+  }
+}
+
 /** Returns the rows with the primary `keys`, in any order. `parser` converts the text of the response. */
 export async function getRows(dbName, collection, keys, outputFields, parser) {
   if (keys.length === 0) return [];
@@ -114,7 +135,16 @@ export const scalarFields = collection =>
 /** Returns the URI for clients. A server that listens on all addresses is reached like its console. */
 export const clientUri = ({clientUri: uri}) => uri.replace(/\/\/(0\.0\.0\.0|\[::]):/, `//${location.hostname}:`);
 
-export const dimensionOf = field => Number(field.params?.find(param => param.key === 'dim')?.value ?? 0);
+const TEXT_EMBEDDING = 2;
+
+/** Returns the names of the fields whose text a model embeds. */
+export const embeddedFields = ({functions}) => functions.filter(each => each.type === TEXT_EMBEDDING).flatMap(each => each.inputFieldNames);
+
+export const paramOf = (field, key) => Number(field.params?.find(param => param.key === key)?.value ?? 0);
+export const dimensionOf = field => paramOf(field, 'dim');
+export const isEnabled = ({properties}, key) => properties.some(each => each.key === key && /^(t|true|1)$/i.test(each.value));
+export const isText = field => ['VarChar', 'Text', 'Timestamptz', 'Geometry'].includes(field.type);
+export const isOptional = field => field.nullable || field.defaultValue !== undefined;
 export const isLoaded = collection => collection.load === 'LoadStateLoaded';
 export const isDenied = error => error?.message.includes('permission deny');
 export const keyField = collection => collection.fields.find(field => field.primaryKey).name;

@@ -2,6 +2,7 @@
 
 import {Confirmation} from './actions.js';
 import * as api from './api.js';
+import {ENGLISH_MODEL, MULTILINGUAL_MODEL, ModelOffer, embeddingFunction, localModelOf, useModel} from './models.js';
 import {Field, Loaded, html, link, useLoad, useState} from './ui.js';
 import {parseExactly, unwrapArray} from './values.js';
 
@@ -24,53 +25,76 @@ const FIELD_TYPES = {
   JSON: {dataType: 'JSON', nullable: true},
 };
 
-const Options = ({name, of}) => html`<select name=${name}>${of.map(option => html`<option>${option}</option>`)}</select>`;
+// Where the vectors come from, with the model that computes them.
+const SOURCES = {'English text': ENGLISH_MODEL, 'Text in other languages': MULTILINGUAL_MODEL, 'My own vectors': undefined};
 
-export function CreateCollection({db, onClose}) {
+const Options = ({of, ...attributes}) => html`<select ...${attributes}>${of.map(option => html`<option>${option}</option>`)}</select>`;
+
+export function CreateCollection({db, session, onClose}) {
   const [fieldCount, setFieldCount] = useState(0);
-  const run = async ({collectionName, dim, metricType, keyType, ...inputs}) => {
+  const [source, setSource] = useState(Object.keys(SOURCES)[0]);
+  const modelName = SOURCES[source], model = useModel({modelName});
+  const run = async ({collectionName, textField, dim, metricType = 'COSINE', keyType, ...inputs}) => {
     const request = {dbName: db, collectionName};
     // The server would report success if the existing collection had the same schema.
     if ((await api.rest('collections/has', request)).has) throw new Error(`The collection ${collectionName} already exists.`);
+    if (modelName) {
+      dim = (await api.rest('models/describe', {modelName})).dimension;
+      if (dim === 0) throw new Error('The model must be installed first.');
+    }
     const added = Array.from({length: fieldCount}, (_, i) => [inputs[`field${i}`], inputs[`type${i}`]]).filter(([name]) => name !== '');
     const searched = added.filter(([, type]) => type === SEARCHABLE_TEXT).map(([name]) => [name, `${name}_keywords`]);
     const fields = [
       {fieldName: 'id', isPrimary: true, ...KEY_TYPES[keyType]},
+      ...(modelName ? [{fieldName: textField, ...TEXT}] : []),
       {fieldName: 'vector', dataType: 'FloatVector', elementTypeParams: {dim}},
       ...added.map(([fieldName, type]) => ({fieldName, ...FIELD_TYPES[type]})),
       ...searched.map(([, fieldName]) => ({fieldName, dataType: 'SparseFloatVector'})),
     ];
     const functions = searched.map(([input, name]) => ({name, type: 'BM25', inputFieldNames: [input], outputFieldNames: [name]}));
+    if (modelName) functions.push(embeddingFunction(textField, 'vector', modelName));
     const indexParams = [['vector', metricType], ...searched.map(([, name]) => [name, 'BM25'])]
       .map(([fieldName, metric]) => ({fieldName, indexType: 'AUTOINDEX', metricType: metric}));
-    await api.rest('collections/create', {...request, indexParams, schema: {fields, functions, autoId: keyType === 'Generated', enableDynamicField: true}});
+    // The rows of a file then bring their own keys, by which a second attempt recognizes them.
+    const autoId = keyType === 'Generated', properties = autoId ? {allow_insert_auto_id: 'true'} : {};
+    await api.rest('collections/create', {...request, indexParams, properties, schema: {fields, functions, autoID: autoId, enableDynamicField: true}});
     location.assign(link('collection', {db, name: collectionName}));
   };
   return html`
     <${Confirmation} verb="Create" title="Create a collection in ${db}" run=${run} onClose=${onClose}>
       <${Field} label="Name"><input name="collectionName" required autocomplete="off" /><//>
       <div class="toolbar">
-        <${Field} label="Dimension"><input name="dim" type="number" min="2" max="32768" required /><//>
-        <${Field} label="Metric"><${Options} name="metricType" of=${['COSINE', 'L2', 'IP']} /><//>
-        <${Field} label="Primary key"><${Options} name="keyType" of=${Object.keys(KEY_TYPES)} /><//>
+        <${Field} label="Rows have">
+          <${Options} name="source" of=${Object.keys(SOURCES)} onChange=${event => setSource(event.target.value)} />
+        <//>
+        <${Field} label="Primary key">
+          <${Options} key=${Boolean(modelName)} name="keyType" of=${modelName ? ['Generated', 'Integer', 'String'] : Object.keys(KEY_TYPES)} />
+        <//>
       </div>
+      ${modelName ? html`<${Field} key="text" label="Name of the text field"><input name="textField" defaultValue="text" required autocomplete="off" /><//>` : html`
+        <div class="toolbar">
+          <${Field} label="Dimension"><input name="dim" type="number" min="2" max="32768" required /><//>
+          <${Field} label="Metric"><${Options} name="metricType" of=${['COSINE', 'L2', 'IP']} /><//>
+        </div>`}
+      <${ModelOffer} model=${model} session=${session}>The collection needs a model that embeds its text.<//>
       ${Array.from({length: fieldCount}, (_, i) => html`
         <div class="toolbar">
           <${Field} label="Field ${i + 1}" wide><input name="field${i}" autocomplete="off" /><//>
           <${Field} label="Type"><${Options} name="type${i}" of=${Object.keys(FIELD_TYPES)} /><//>
         </div>`)}
       <p><button type="button" onClick=${() => setFieldCount(fieldCount + 1)}>Add a field</button></p>
-      <small>The dimension is that of your embedding model. Each row has an id and a vector, and may have keys beyond its fields.</small>
+      <small>
+        ${modelName
+          ? `The server embeds the text with ${modelName}, which reads only the start of a long text. Each row has an id and a text`
+          : 'The dimension is that of your embedding model. Each row has an id and a vector'}, and may have keys beyond its fields.
+      </small>
     <//>`;
 }
-
-const isText = field => ['VarChar', 'Text', 'Timestamptz', 'Geometry'].includes(field.type);
-const isOptional = field => field.nullable || field.defaultValue !== undefined;
 
 /** Returns the content of a field's input. Text is edited as it is, and everything else as JSON. */
 function textOf(field, value) {
   if (value === null || value === undefined) return '';
-  if (isText(field) || (['JSON', 'Int64'].includes(field.type) && typeof value === 'string')) return value;
+  if (api.isText(field) || (['JSON', 'Int64'].includes(field.type) && typeof value === 'string')) return value;
   return JSON.stringify(field.type === 'Array' ? unwrapArray(value) : value);
 }
 
@@ -83,7 +107,7 @@ function parseInput(label, text) {
 }
 
 function valueOf(field, text) {
-  if (isText(field)) return text === '' && field.nullable ? null : text;
+  if (api.isText(field)) return text === '' && field.nullable ? null : text;
   if (text.trim() === '') return null;
   const value = parseInput(field.name, text);
   // The REST API parses a string in a JSON field, so the text is stored exactly as it was typed.
@@ -101,22 +125,9 @@ function changedDynamicKeys(fields, before, text) {
   return Object.entries(after).filter(([name, value]) => !Object.hasOwn(before, name) || JSON.stringify(value) !== JSON.stringify(before[name]));
 }
 
-/** Returns the partitions that a request can name, or undefined if the server chooses them. */
-const partitionsOf = (db, {collectionName, partitionsNum, fields}) =>
-  (partitionsNum === 1 || fields.some(field => field.partitionKey) ? undefined : api.rest('partitions/list', {dbName: db, collectionName}));
-
-/** Returns the number of rows with a primary key. The partitions are named, because a query would skip those that are not loaded. */
-async function countKey(db, collection, key, partitionNames) {
-  const request = {
-    dbName: db, collectionName: collection.collectionName, ...api.keyFilter(collection, [key]), outputFields: ['count(*)'],
-    partitionNames: partitionNames ?? await partitionsOf(db, collection), consistencyLevel: 'Strong',
-  };
-  try {
-    return (await api.rest('entities/query', request))[0]['count(*)'];
-  } catch (error) {
-    throw error.message.includes('partition not loaded') ? new Error('Load all partitions first, because any of them may have this key.') : error;
-  }
-}
+/** Returns the number of rows with a primary key. */
+const countKey = async (db, collection, key, partitionNames) =>
+  (await api.queryKeys(db, collection, [key], {outputFields: ['count(*)'], partitionNames}))[0]['count(*)'];
 
 /** A partial update would insert a missing row, and would merge the rows that share a key. */
 async function requireOneRow(db, collection, key) {
@@ -127,7 +138,7 @@ async function requireOneRow(db, collection, key) {
 
 /** Returns the partition of a row by bisection, because an update must name it and no response has it. */
 async function findPartition(db, collection, key) {
-  let names = await partitionsOf(db, collection) ?? [];
+  let names = await api.partitionsOf(db, collection) ?? [];
   while (names.length > 1) {
     const half = names.slice(0, names.length >> 1);
     names = await countKey(db, collection, key, half) > 0 ? half : names.slice(half.length);
@@ -155,19 +166,20 @@ async function update(db, collection, key, changes) {
   if (upsertCount === 0) throw new Error("The row was not changed, because its version does not satisfy the collection's version rule.");
 }
 
-function Input({field, value, isRequired, onInput}) {
+function Input({field, value, isRequired, isLong, onInput}) {
   const dimension = api.isVector(field) && api.dimensionOf(field);
   const label = html`${field.name} <span class="type">${field.type}${dimension ? ` (${dimension})` : ''}</span>`;
   const placeholder = dimension ? '[0.1, 0.2, …]' : {Bool: 'true or false', Array: '[…]', SparseFloatVector: '{"3": 0.5}'}[field.type];
   return html`
     <${Field} label=${label}>
-      <textarea name=${field.name} rows=${value.length > 50 ? 3 : 1} spellcheck=${false} value=${value} placeholder=${placeholder}
+      <textarea name=${field.name} rows=${isLong || value.length > 50 ? 3 : 1} spellcheck=${false} value=${value} placeholder=${placeholder}
                 required=${isRequired} onInput=${event => onInput(event.target.value)} />
     <//>`;
 }
 
 /** Inserts a row, or edits the one with the primary key `rowKey`. */
-export function RowForm({db, collection, rowKey, onClose}) {
+export function RowForm({db, collection, rowKey, session, onClose}) {
+  const model = useModel(localModelOf(collection).request);
   const isNew = rowKey === undefined;
   const all = [...collection.fields, ...collection.structFields];
   const editable = all.filter(field => !field.isFunctionOutput && !(field.primaryKey && (field.autoId || !isNew)));
@@ -177,7 +189,7 @@ export function RowForm({db, collection, rowKey, onClose}) {
     const [row] = isNew ? [{}] : await api.getRows(db, collection, [rowKey], outputFields, parseExactly);
     if (!row) throw new Error('The row no longer exists.');
     // A text area would drop carriage returns.
-    const fields = editable.map(field => (isText(field) && row[field.name]?.includes?.('\r') ? {...field, type: 'JSON string'} : field));
+    const fields = editable.map(field => (api.isText(field) && row[field.name]?.includes?.('\r') ? {...field, type: 'JSON string'} : field));
     return {row, fields, dynamic: Object.fromEntries(Object.entries(row).filter(([name]) => !all.some(field => field.name === name)))};
   }, []);
   const [edits, setEdits] = useState(new Map());
@@ -195,7 +207,8 @@ export function RowForm({db, collection, rowKey, onClose}) {
   const inputs = ({row, fields, dynamic}) => html`
     ${fields.map(field => html`
       <${Input} field=${field} value=${edits.get(field.name) ?? textOf(field, Object.hasOwn(row, field.name) ? row[field.name] : null)}
-                isRequired=${isNew && !isOptional(field)} onInput=${text => setEdits(previous => new Map(previous).set(field.name, text))} />`)}
+                isRequired=${isNew && !api.isOptional(field)} isLong=${api.embeddedFields(collection).includes(field.name)}
+                onInput=${text => setEdits(previous => new Map(previous).set(field.name, text))} />`)}
     ${collection.enableDynamicField && html`
       <${Field} label="Dynamic keys">
         <textarea name="$meta" rows="3" spellcheck=${false} placeholder=${'{"color": "red"}'} onInput=${event => setDynamicText(event.target.value)}
@@ -204,6 +217,7 @@ export function RowForm({db, collection, rowKey, onClose}) {
     ${!isNew && collection.autoId && html`<small>The row receives a new primary key, because this collection generates them.</small>`}`;
   return html`
     <${Confirmation} verb=${isNew ? 'Insert' : 'Save'} title=${isNew ? 'Insert a row' : `Edit row ${rowKey}`} run=${run} onClose=${onClose}>
+      <${ModelOffer} model=${model} session=${session}>A new text cannot be stored until the model that embeds it is installed.<//>
       <${Loaded} state=${stored}>${inputs}<//>
     <//>`;
 }

@@ -1,6 +1,7 @@
-// The sample collection: dictionary definitions with embeddings. Its questions are embedded too, so it needs no model.
+// The sample collection: dictionary definitions with embeddings. Its questions are embedded too, so only a typed one needs the model.
 
 import * as api from './api.js';
+import {ENGLISH_MODEL, embeddingFunction} from './models.js';
 import {decodeBase64} from './values.js';
 
 export const SAMPLE = 'sample_dictionary';
@@ -13,6 +14,8 @@ const text = (fieldName, params) => ({fieldName, dataType: 'VarChar', elementTyp
 
 const DEFINITION = {
   description: DESCRIPTION,
+  // The function exists before its model, and the rows bring their vectors, so that installing the model is all that remains.
+  properties: {disable_func_runtime_check: 'true', 'collection.function.allowInsertNonBM25FunctionOutputs': 'true'},
   schema: {
     fields: [
       {fieldName: 'id', dataType: 'Int64', isPrimary: true},
@@ -22,7 +25,10 @@ const DEFINITION = {
       {fieldName: 'embedding', dataType: 'FloatVector', elementTypeParams: {dim: 384}},
       {fieldName: 'keywords', dataType: 'SparseFloatVector'},
     ],
-    functions: [{name: 'bm25', type: 'BM25', inputFieldNames: ['definition'], outputFieldNames: ['keywords']}],
+    functions: [
+      {name: 'bm25', type: 'BM25', inputFieldNames: ['definition'], outputFieldNames: ['keywords']},
+      embeddingFunction('definition', 'embedding', ENGLISH_MODEL),
+    ],
     enableDynamicField: true,
   },
   indexParams: [

@@ -2,9 +2,11 @@
 
 import {Actions, NotLoaded} from '../actions.js';
 import * as api from '../api.js';
+import {FilterInput} from '../filters.js';
 import {DeleteRow, RowForm} from '../forms.js';
-import {Badge, Card, Empty, Field, Loaded, PAGE, PagedTable, Pager, Progress, Stat, Table, html, link, number, rowColumns, useLoad,
+import {Badge, Card, Empty, Loaded, PAGE, PagedTable, Pager, Progress, Stat, Table, html, link, number, rowColumns, useLoad,
   useState} from '../ui.js';
+import {AddFile} from './add-file.js';
 import {LoadState, Recall, RowCount, StoredSize, useRecalls, useStoredSizes} from './collections.js';
 import {VectorMap, plottableFields} from './map.js';
 
@@ -13,7 +15,7 @@ const SEGMENT_STATES = {2: 'growing', 3: 'sealed', 4: 'flushed', 5: 'flushing', 
 
 const pairs = (list = []) => list.map(({key, value}) => `${key} = ${value}`).join(', ');
 
-function Rows({db, request, collection}) {
+function Rows({db, request, collection, session}) {
   const [{filter, page}, setQuery] = useState({filter: '', page: 0});
   const [{Form, rowKey, closed = 0}, setDialog] = useState({});
   const state = useLoad(
@@ -31,11 +33,12 @@ function Rows({db, request, collection}) {
   };
   return html`
     <form class="toolbar" onSubmit=${submit}>
-      <${Field} label="Filter" wide><input name="filter" placeholder="price > 10 and color in ['red', 'blue']" /><//>
+      <${FilterInput} db=${db} collection=${collection} version=${closed} name="filter" />
       <button>Apply</button>
       <button type="button" onClick=${() => setDialog({Form: RowForm, closed})}>Insert row</button>
+      <button type="button" onClick=${() => setDialog({Form: AddFile, closed})}>Add a file</button>
     </form>
-    ${Form && html`<${Form} db=${db} collection=${collection} rowKey=${rowKey} onClose=${() => setDialog({closed: closed + 1})} />`}
+    ${Form && html`<${Form} db=${db} collection=${collection} rowKey=${rowKey} session=${session} onClose=${() => setDialog({closed: closed + 1})} />`}
     <div class="card">
       <${Loaded} state=${state}>${rows => html`
         <${Table} rows=${rows} columns=${[['Actions', actions, 'key pinned'], ...rowColumns(collection, rows)]}
@@ -156,6 +159,6 @@ export function Collection({params: {db = 'default', name = '', tab}, session}) 
         <a href=${link('search', {db, name})}>search</a>
       </nav>
       <${['rows', 'map'].includes(current) && !api.isLoaded(collection) ? NotLoaded : TABS.get(current)}
-        key=${collection.collectionID} db=${db} request=${request} collection=${collection} count=${count} />`}
+        key=${collection.collectionID} db=${db} request=${request} collection=${collection} count=${count} session=${session} />`}
     <//>`;
 }

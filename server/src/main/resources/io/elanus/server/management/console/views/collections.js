@@ -83,7 +83,7 @@ const Welcome = ({session, children}) => html`
     </section>
     <section>
       <h2>Import your files</h2>
-      <p>A directory of documents, or a CSV, JSON or Parquet file. The server downloads an embedding model.</p>
+      <p>Create a collection here, and add a CSV or JSON Lines file to it. Documents and larger files need the command line.</p>
       <pre>elanus import DIRECTORY --collection docs</pre>
     </section>
     <section>
@@ -99,10 +99,11 @@ function Dropped() {
   const [chosen, setChosen] = useState();
   if (state.error ? api.isDenied(state.error) : !state.data?.length) return null;
   const time = instant => new Date(instant).toLocaleString('en-GB', {dateStyle: 'medium', timeStyle: 'medium'});
+  const newestFirst = (a, b) => new Date(b.droppedAt) - new Date(a.droppedAt);
   const nameOf = each => `${each.dbName}.${each.collectionName}`;
   return html`
     <${Card} title="Recently dropped">
-      <${Loaded} state=${state}>${dropped => html`<${PagedTable} rows=${dropped} columns=${[
+      <${Loaded} state=${state}>${dropped => html`<${PagedTable} rows=${dropped.toSorted(newestFirst)} columns=${[
         ['Action', each => html`<button onClick=${() => setChosen(each)}>Undrop</button>`, 'key'],
         ['Collection', nameOf, 'key'],
         ['Dropped', each => time(each.droppedAt), 'key'],
@@ -152,7 +153,7 @@ export function Collections({params: {db = 'default'}, session}) {
       <h1>Collections</h1>
       <div class="buttons">${offersSample && sampleButton('')}<button onClick=${() => setCreating(true)}>Create collection</button></div>
     </header>
-    ${isCreating && html`<${CreateCollection} db=${db} onClose=${() => setCreating(false)} />`}
+    ${isCreating && html`<${CreateCollection} db=${db} session=${session} onClose=${() => setCreating(false)} />`}
     <${Alert} error=${sample.error} />
     <div class="toolbar">
       <${DatabaseSelect} db=${db} onChange=${next => location.assign(link('collections', {db: next}))} />

@@ -2,6 +2,8 @@
 
 import {NotLoaded} from '../actions.js';
 import * as api from '../api.js';
+import {FilterInput} from '../filters.js';
+import {ENGLISH_MODEL, ModelOffer, localModelOf, useModel} from '../models.js';
 import {isSample, sampleQuestions} from '../sample.js';
 import {Card, Empty, Field, Loaded, Select, html, link, useEffect, useLoad, useState} from '../ui.js';
 import {Code} from './code.js';
@@ -14,7 +16,7 @@ import {VectorMap, plottableFields} from './map.js';
 const HYBRID = 'all (hybrid)';
 const MIN_CANDIDATES = 50, MIN_WEIGHTED_CANDIDATES = 200;
 const WEIGHTS = [1, 0.03, 0.3];
-const HEADINGS = 'the headings above the passage, from elanus import', DEFAULT_MODEL = 'Xenova/all-MiniLM-L6-v2';
+const HEADINGS = 'the headings above the passage, from elanus import';
 const MAX_SUGGESTIONS = 50;
 const PLACEHOLDERS = {text: 'What are you looking for?', vector: '[0.1, 0.2, …]', row: 'The primary key of a row'};
 
@@ -31,7 +33,7 @@ function queryMembers(mode, query) {
 /** Scores are fused for the passages and the model with which the weights were measured, and ranks otherwise. */
 function fuse({fields, functions, indexes}, searches, {query, filter, limit}) {
   const fusesScores = !/random_sample/i.test(filter) && fields.some(field => field.description === HEADINGS)
-    && functions.some(each => each.params?.some(param => param.value === DEFAULT_MODEL))
+    && functions.some(each => each.params?.some(param => param.value === ENGLISH_MODEL))
     && indexes.some(index => index.metricType === 'COSINE') && searches.map(each => each.annsField).join() === 'text_dense,text_bm25';
   const limited = (list, candidates) => list.map(each => ({...each, limit: Math.max(limit, candidates)}));
   if (!fusesScores) return {search: limited(searches, MIN_CANDIDATES), rerank: {strategy: 'rrf', params: {k: 1}}};
@@ -52,23 +54,31 @@ function searchRequest(dbName, collection, annsFields, {mode, query, filter, lim
 
 const fieldsForText = collection => collection.fields.filter(field => api.isVector(field) && field.isFunctionOutput).map(field => field.name);
 
-function Results({db, collection, search, session}) {
-  const annsFields = search.annsField === HYBRID ? fieldsForText(collection) : [search.annsField];
+function titleOf({question, mode, query}, collection, annsFields) {
+  if (question) return `Hits for “${question}”`;
+  if (mode !== 'text' || annsFields.length > 1) return 'Hits';
+  const {type} = collection.functions.find(each => each.outputFieldNames.includes(annsFields[0]));
+  return `Hits for “${query.length > 100 ? `${query.slice(0, 100)}…` : query}”${{1: ', by keywords', 2: ', by meaning'}[type] ?? ''}`;
+}
+
+/** While the search `isWaiting`, its fields are not known yet. */
+function Results({db, collection, search, annsFields, isWaiting, session}) {
   const state = useLoad(async () => {
+    if (isWaiting) return undefined;
     const call = searchRequest(db, collection, annsFields, search);
     const {data, explain} = await api.call(call.route, {...call.request, explain: true});
     const result = {call, explain, hits: data.map(withoutMarkup)};
     return search.mode !== 'text' ? result : findMatches(db, collection, annsFields, search.query, result.hits)
       .then(matches => ({...result, matches}), error => ({...result, hint: `Matches are not highlighted: ${error.message}`}));
-  }, [search.attempt]);
+  }, [search.attempt, annsFields, isWaiting]);
   // The map stays in place from one search to the next, because its sample and projection are expensive.
   return html`
     <div class="grid">
-      <${Card} title=${search.question ? `Hits for “${search.question}”` : 'Hits'} hint=${state.data?.hint}>
+      <${Card} title=${isWaiting ? 'Hits' : titleOf(search, collection, annsFields)} hint=${state.data?.hint}>
         <${Loaded} state=${state}>${({hits, matches}) => html`<${Hits} db=${db} collection=${collection} hits=${hits} matches=${matches} />`}<//>
       <//>
       <div>
-        ${plottableFields(collection).length > 0 && html`<${VectorMap} db=${db} collection=${collection} annsField=${search.annsField}
+        ${plottableFields(collection).length > 0 && html`<${VectorMap} db=${db} collection=${collection} annsField=${annsFields[0]}
           hitKeys=${state.data?.hits.map(hit => hit[api.keyField(collection)])} />`}
         ${state.data && html`
           <${Explanation} root=${state.data.explain} hint=${annsFields.length > 1 && `Each of ${annsFields.join(', ')} is searched, and the hits are merged.`} />
@@ -85,16 +95,21 @@ function Questions({current, asksFirst, onAsk}) {
     <div class="choices">
       ${questions.map(each => html`<button type="button" aria-pressed=${each.text === current} onClick=${() => onAsk(each)}>${each.text}</button>`)}
     </div>
-    <small>These questions come with their embeddings, and are searched by meaning. A search by text matches keywords.</small>`}<//>`;
+    <small>These questions come with their embeddings, so they are searched by meaning even without the model.</small>`}<//>`;
 }
 
 function SearchForm({db, collection, row, session}) {
+  const local = localModelOf(collection), model = useModel(local.request);
   const fields = collection.fields.filter(api.isVector), forText = fieldsForText(collection);
+  const others = forText.filter(name => name !== local.output), usable = model.isMissing && others.length > 0 ? others : forText;
   const choices = [...(forText.length > 1 ? [HYBRID] : []), ...fields.map(field => field.name)];
   const modesOf = name => (name === HYBRID ? ['text'] : [forText.includes(name) ? 'text' : 'vector', 'row']);
   const forRow = (fields.find(field => field.isFunctionOutput && field.type === 'FloatVector') ?? fields[0]).name;
-  const first = forText.length === 1 ? forText[0] : choices[0];
-  const blank = {annsField: first, mode: modesOf(first)[0], query: ''};
+  // In the sample's short definitions, the keywords of a question would add wrong hits.
+  const first = usable.length === 1 || isSample(collection) ? usable[0] : choices[0];
+  // Until the user chooses a field, it follows the model, so that a search is repeated by meaning when the download ends.
+  const blank = {annsField: null, mode: modesOf(first)[0], query: ''};
+  const fieldOf = ({annsField}) => annsField ?? first;
   const [form, setForm] = useState({
     ...(row === undefined ? blank : {annsField: forRow, mode: 'row', query: row}), filter: '', limit: 10, consistencyLevel: 'Strong',
   });
@@ -105,7 +120,10 @@ function SearchForm({db, collection, row, session}) {
     setSearch({...form, attempt: (search?.attempt ?? 0) + 1});
   };
   const modes = Object.keys(PLACEHOLDERS).filter(mode => choices.some(name => modesOf(name).includes(mode)));
-  const setMode = mode => set({mode, annsField: [form.annsField, first, forRow, ...choices].find(name => modesOf(name).includes(mode))});
+  const setMode = mode => {
+    const lacksModel = mode === 'text' && form.annsField === local.output && model.state !== 'Ready';
+    set({mode, annsField: [lacksModel ? null : form.annsField, null, forRow, ...choices].find(name => modesOf(name ?? first).includes(mode))});
+  };
   const ask = ({text, annsField, vector}) => {
     if (form.mode !== blank.mode) set(blank);
     setSearch({...form, annsField, mode: 'vector', query: JSON.stringify(vector), question: text, attempt: (search?.attempt ?? 0) + 1});
@@ -119,10 +137,14 @@ function SearchForm({db, collection, row, session}) {
         <//>
         <button class="primary">Search</button>
       </div>
+      <${ModelOffer} model=${model} session=${session}>
+        ${others.length > 0 ? 'Until the model is installed, typed text is searched by keywords, not by meaning.'
+          : 'Until the model is installed, typed text cannot be searched.'}
+      <//>
       <div class="toolbar">
-        <${Select} label="Field" value=${form.annsField} options=${choices}
+        <${Select} label="Field" value=${fieldOf(form)} options=${choices}
                    onChange=${annsField => set({annsField, mode: modesOf(annsField).includes(form.mode) ? form.mode : modesOf(annsField)[0]})} />
-        <${Field} label="Filter" wide><input value=${form.filter} onInput=${event => set({filter: event.target.value})} /><//>
+        <${FilterInput} db=${db} collection=${collection} value=${form.filter} onInput=${event => set({filter: event.target.value})} />
         <${Field} label="Limit">
           <input type="number" min="1" max="100" required value=${form.limit} onInput=${event => set({limit: event.target.value})} />
         <//>
@@ -131,7 +153,8 @@ function SearchForm({db, collection, row, session}) {
       </div>
       ${isSample(collection) && html`<${Questions} current=${search?.question} asksFirst=${!search} onAsk=${ask} />`}
     </form>
-    ${search && html`<${Results} db=${db} collection=${collection} search=${search} session=${session} />`}`;
+    ${search && html`<${Results} db=${db} collection=${collection} search=${search} session=${session}
+      annsFields=${fieldOf(search) === HYBRID ? usable : [fieldOf(search)]} isWaiting=${search.mode === 'text' && model.isPending} />`}`;
 }
 
 function CollectionSearch({db, name, row, session}) {
