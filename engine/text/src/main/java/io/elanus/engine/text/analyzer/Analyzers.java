@@ -8,6 +8,7 @@ import io.elanus.engine.text.filter.TermOps;
 import io.elanus.engine.text.filter.TokenFilter;
 import io.elanus.engine.text.jieba.JiebaTokenizer;
 import io.elanus.engine.text.token.CharTokenizer;
+import io.elanus.engine.text.token.MultilingualTokenizer;
 import io.elanus.engine.text.token.ThaiTokenizer;
 import io.elanus.engine.text.token.Tokenizer;
 import java.util.ArrayList;
@@ -118,8 +119,21 @@ public final class Analyzers {
             TokenFilter.filtering(TermOps::hasHanOrAlphanumeric),
             stopWords(params, context));
       }
+      case "multilingual" -> multilingual(params, context);
       default -> throw DbException.invalid("unknown build-in analyzer type: " + type);
     };
+  }
+
+  private static Analyzer multilingual(AnalyzerParams params, AnalyzerBuildContext context) {
+    boolean hasDictionary = TokenFilters.flag(params, "dictionary", /* defaultValue= */ false);
+    if (hasDictionary) {
+      LanguageData.require("the dictionary of the multilingual analyzer");
+    }
+    return analyzer(
+        new MultilingualTokenizer(hasDictionary ? new ThaiTokenizer() : null),
+        TokenFilter.mapping(TermOps::fold),
+        Objects.requireNonNull(StemmerFilter.of("english")),
+        stopWords(params, context));
   }
 
   private static Analyzer analyzer(Tokenizer tokenizer, @Nullable TokenFilter... filters) {

@@ -146,7 +146,7 @@ final class TokenFilters {
             flag(params, "keep_separate_first_letter", defaults.initials())));
   }
 
-  private static boolean flag(AnalyzerParams params, String key, boolean defaultValue) {
+  static boolean flag(AnalyzerParams params, String key, boolean defaultValue) {
     if (!params.has(key)) {
       return defaultValue;
     }

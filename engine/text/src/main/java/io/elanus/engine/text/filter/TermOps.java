@@ -2,6 +2,8 @@ package io.elanus.engine.text.filter;
 
 import io.elanus.engine.text.token.CharClasses;
 import java.nio.charset.StandardCharsets;
+import java.text.Normalizer;
+import java.util.Locale;
 import java.util.function.IntUnaryOperator;
 import org.apache.lucene.analysis.miscellaneous.ASCIIFoldingFilter;
 
@@ -38,6 +40,22 @@ public final class TermOps {
           }
         });
     return out.toString();
+  }
+
+  /// Unifies the spellings of a word in any script: letter case, including `ß` and the final sigma,
+  /// compatibility forms such as full-width letters and ligatures, digits and Arabic variants.
+  public static String fold(String term) {
+    String lower = lowerCase(term);
+    if (lower.chars().allMatch(c -> c < 128)) {
+      return lower;
+    }
+    // Variation selectors only choose a glyph.
+    String plain =
+        mapCodePoints(
+            Normalizer.normalize(lower, Normalizer.Form.NFKC),
+            c -> ((c >= 0xfe00 && c <= 0xfe0f) || (c >= 0xe0100 && c <= 0xe01ef)) ? REMOVED : c);
+    String folded = lowerCase(plain.toUpperCase(Locale.ROOT)).replace("i\u0307", "i");
+    return normalizeArabic(foldDigits(folded));
   }
 
   /// Replaces characters with their ASCII equivalents where they exist.

@@ -26,7 +26,7 @@ public abstract class PiecewiseTokenizer implements Tokenizer {
     }
   }
 
-  private static Consumer<Token> shifted(int offset, int position, Consumer<Token> out) {
+  static Consumer<Token> shifted(int offset, int position, Consumer<Token> out) {
     return t ->
         out.accept(
             new Token(
