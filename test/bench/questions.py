@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Imports five manuals, and counts the queries whose answer `elanus search` has among its first three hits.
+"""Imports seven manuals, and counts the queries whose answer `elanus search` has among its first three hits.
 
 The questions and the sources of the manuals are in questions.toml. Sentences and identifiers are drawn from the manuals, and
 occur in one file only; a hit must contain them. Requires pypdf, and the `documents` extra for HTML.
@@ -53,7 +53,7 @@ def measure(server, name, folder, options):
 
     manual = MANUALS[name]
     queries = queries_of(manual, folder, options.samples)
-    server.run("import", folder, "--collection", "manual", "--include", manual["include"], "--model", options.model)
+    server.run("import", folder, "--collection", "manual", "--include", manual["include"], *(["--model", options.model] if options.model else []))
     lengths = [len(row["text"]) for row in server.json("query", "manual", "--output", "text", "--limit", 16_384)]
     report(name, held_out=manual["held_out"], passages=len(lengths), mean_chars=sum(lengths) // len(lengths))
     for kind, answers in queries.items():
@@ -66,7 +66,7 @@ def main():
     parser = new_parser(__doc__)
     parser.add_argument("sources", type=Path, help="has a checkout or an unpacked package for each manual, under its name")
     parser.add_argument("--manuals", nargs="+", choices=MANUALS, default=list(MANUALS))
-    parser.add_argument("--model", default="Xenova/all-MiniLM-L6-v2")
+    parser.add_argument("--model", help="by default, the import chooses it")
     parser.add_argument("--samples", type=int, default=20, help="sentences, and identifiers, per manual")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as directory, standalone(Path(directory)) as server:

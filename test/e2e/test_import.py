@@ -125,7 +125,7 @@ def test_a_table_needs_no_options_but_for_the_model(server, tmp_path):
     file.write_bytes(gzip.compress(("1,甜点,提拉米苏是一种非常有名的意大利甜点，不需要使用烤箱就可以在家里做出来\n2,汤,\n"
                                     "3,家常菜,西红柿炒鸡蛋是一道非常常见的家常菜，我们可以在十分钟之内把它做好\n").encode("gb18030")))
     result = server.run("import", file, "--collection", "recipes", "--model", "none")
-    assert all(guess in result.stderr for guess in ("GB18030", "--header=yes", "'column3' is searchable", "chinese"))
+    assert all(guess in result.stderr for guess in ("GB18030", "--header=yes", "'column3' is searchable", "multilingual"))
     assert len(server.rows("recipes")) == 3
     assert server.json("search", "recipes", "西红柿炒鸡蛋怎么做")[0]["fields"]["column1"] == 3
     assert "write == instead" in server.run("search", "recipes", "汤", "--filter", "column1 > 1 and column2 = '汤'", status=1).stderr
@@ -149,6 +149,21 @@ def test_several_columns_are_searched_and_long_texts_are_split(server, tmp_path)
     passages = sorted(server.rows("films"), key=lambda row: (row["id"], row["passage"]))
     assert " ".join(row["plot"] for row in passages) == f"{filler}A kite lands. A robbery. "
     assert len(passages) > 80 and max(len(row["plot"]) for row in passages) <= 1000
+
+
+def test_a_folder_keeps_the_words_of_the_languages_that_it_gains(server, tmp_path):
+    notes = {"en": "Kites hover, and Redis sleeps.", "zh": "系统每天自动备份REDIS里的数据。", "ja": "Ｒｅｄｉｓのデータを保存します。",
+             "ru": "Проверьте сервер redis.", "ko": "데이터를 백업합니다.", "de": "Die Größe der Tabelle"}
+    for batch in ["en"], notes:
+        for name in batch:
+            (tmp_path / name).write_text(notes[name], encoding="utf-8")
+        server.run("import", tmp_path, "--collection", "mixed", "--sync", "--model", "none")
+    expected = {"Redis": {"en", "zh", "ja", "ru"}, "kite": {"en"}, "备份": {"zh"}, "データ": {"ja"}, "проверьте": {"ru"}, "백업": {"ko"},
+                "GRÖSSE": {"de"}}
+    for word, paths in expected.items():
+        hits = server.rest("entities/search", collectionName="mixed", data=[word], outputFields=["path"], consistencyLevel="Strong")
+        assert {hit["path"] for hit in hits} == paths, word
+    assert len(server.rest("entities/query", collectionName="mixed", filter='phrase_match(text, "自动备份redis")')) == 1
 
 
 def test_chinese_passages_fit_a_model_that_reads_512_characters(server, tmp_path):

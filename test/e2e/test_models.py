@@ -113,6 +113,39 @@ def test_only_documents_with_the_default_model_are_ranked_by_scores(tmp_path):
         assert 0.5 <= max(scores("other", "patent").values()) <= 1
 
 
+class QuantizedRepository(http.server.BaseHTTPRequestHandler):
+    """Serves the test kit's model under any name, but its weights only as the quantized file."""
+
+    def do_GET(self):
+        name = self.path.split("/resolve/main/")[1]
+        file = MODELS / "embedder" / ("model.onnx" if "quint8" in name else "absent" if name.endswith(".onnx") else name)
+        content = file.read_bytes() if file.exists() else b""
+        self.send_response(200 if content else 404)
+        self.send_header("Content-Length", len(content))
+        self.end_headers()
+        self.wfile.write(content)
+
+
+def test_the_language_chooses_the_model_of_a_new_collection(tmp_path):
+    def run_import(text, collection, *options):
+        (tmp_path / "a.txt").write_text(text, encoding="utf-8")
+        return server.run("import", tmp_path / "a.txt", "--collection", collection, *options).stderr
+
+    english, multilingual = "Xenova/all-MiniLM-L6-v2", "sentence-transformers/paraphrase-multilingual-MiniLM-L12-v2"
+    german = "Der Milan ist ein Greifvogel."
+    shutil.copytree(MODELS / "embedder", tmp_path / "models" / english)
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), QuantizedRepository) as hub:
+        threading.Thread(target=hub.serve_forever, daemon=True).start()
+        settings = f"elanus.model.hub=http://127.0.0.1:{hub.server_port}", f"elanus.model.folder={tmp_path / 'models'}"
+        with standalone(tmp_path / "server", *settings, environment=os.environ | {"XDG_CACHE_HOME": str(tmp_path / "cache")}) as server:
+            for options in ["--dry-run"], []:
+                assert f"{multilingual} (a download of 122 MB)" in run_import(german, "new", *options)
+            run_import("The kite is a raptor.", "old")
+            assert "keeps its model" in run_import(german, "old", "--replace")
+            assert [function_params(server, name)["model_name"] for name in ("new", "old")] == [multilingual, english]
+        hub.shutdown()
+
+
 def test_a_dry_run_installs_nothing(server, tmp_path):
     (tmp_path / "a.txt").write_text("text")
     assert "would install" in server.run("import", tmp_path, "--collection", "notes", "--model", "a/dry", "--dry-run").stderr

@@ -69,10 +69,11 @@ final class ImportCommand implements Command {
       --split                Splits the long texts of the first such column into passages, one per row.
       --model NAME           The embedding model: a Hugging Face repository with an ONNX file, which the
                              server downloads, or a model in the server's model directory. With 'none', only
-                             keywords are searched (default: Xenova/all-MiniLM-L6-v2). For an export, allows
-                             the server to download this model, which the file must name.
+                             keywords are searched (default: Xenova/all-MiniLM-L6-v2 for English, otherwise
+                             sentence-transformers/paraphrase-multilingual-MiniLM-L12-v2). For an export,
+                             allows the server to download this model, which the file must name.
       --analyzer NAME        Splits the text into keywords: english, standard, chinese, or the parameters
-                             of an analyzer as JSON (default: chosen by the script of the text).
+                             of an analyzer as JSON (default: multilingual, which keeps the words of every script).
       --primary-key COLUMN   The primary key (default: the column id if it is unique, else generated keys).
       --auto-id              Generates the primary keys.
       --type COLUMN=TYPE     Overrides an inferred type, such as zip=VarChar. Can be repeated.

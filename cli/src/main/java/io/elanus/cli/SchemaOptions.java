@@ -32,7 +32,6 @@ import tools.jackson.databind.node.JsonNodeFactory;
 ///
 /// Confined to the command's thread.
 final class SchemaOptions {
-  static final String DEFAULT_MODEL = "Xenova/all-MiniLM-L6-v2";
   private static final String NO_MODEL = "none";
   private static final List<String> NAMES =
       List.of("embed", "split", "model", "analyzer", "primary-key", "auto-id", "type", "metric");
@@ -43,6 +42,8 @@ final class SchemaOptions {
   private final Choices choices;
   private List<String> textColumns = List.of();
   private final String metric;
+
+  /// The value of `--model`, or empty.
   private final String modelName;
 
   /// Reads the options, or throws [UsageException].
@@ -50,7 +51,7 @@ final class SchemaOptions {
     this.invocation = invocation;
     invocation.checkExclusive("auto-id", "primary-key", "split");
     invocation.checkExclusive("auto-id", "sync");
-    modelName = invocation.option("model", DEFAULT_MODEL);
+    modelName = invocation.option("model", "");
     metric = invocation.option("metric", "COSINE").toUpperCase(Locale.ROOT);
     if (!Set.of("COSINE", "L2", "IP").contains(metric)) {
       throw new UsageException("--metric needs COSINE, L2 or IP");
@@ -130,24 +131,16 @@ final class SchemaOptions {
     SchemaInference inference =
         new SchemaInference(input, choices, old, invocation.terminal()::note);
     textColumns = inference.textColumns();
-    ModelId modelId = model(old);
     boolean hasText = !inference.embeddedColumns().isEmpty();
     boolean namesModel = invocation.has("model") && !modelName.equals(NO_MODEL);
     if (!hasText && (namesModel || invocation.has("analyzer") || invocation.has("split"))) {
       throw new UsageException(
           "--model, --analyzer and --split need --embed, because a list of numbers is taken for the vector");
     }
-    if (inference.needsMultilingualModel()
-        && !invocation.has("model")
-        && modelId.name().equals(DEFAULT_MODEL)) {
-      invocation
-          .terminal()
-          .note(
-              "the default model understands only English; choose a multilingual one with --model, or search by keywords alone with --model none");
-    }
+    ModelId modelId = hasText ? model(inference, input, old) : ModelId.unpinned(NO_MODEL);
     Model model;
     try {
-      model = !hasText || modelId.name().equals(NO_MODEL) ? null : models.install(modelId);
+      model = modelId.name().equals(NO_MODEL) ? null : models.install(modelId);
     } catch (CommandException e) {
       throw new CommandException(e.getMessage() + "; --model none searches by keywords alone", e);
     }
@@ -165,14 +158,38 @@ final class SchemaOptions {
   }
 
   /// A collection that is searched by text keeps its local model, or its lack of one.
-  private ModelId model(@Nullable CollectionSchema old) {
+  private ModelId model(SchemaInference inference, Input input, @Nullable CollectionSchema old) {
+    boolean isNamed = invocation.has("model");
     if (old == null || old.functions().isEmpty()) {
-      return ModelId.unpinned(modelName);
+      return ModelId.unpinned(isNamed ? modelName : defaultModel(inference, input).modelName);
     }
-    return ModelId.allOf(old)
-        .filter(model -> !invocation.has("model") || model.name().equals(modelName))
-        .findFirst()
-        .orElse(ModelId.unpinned(invocation.option("model", NO_MODEL)));
+    ModelId kept =
+        ModelId.allOf(old)
+            .filter(model -> !isNamed || model.name().equals(modelName))
+            .findFirst()
+            .orElse(ModelId.unpinned(invocation.option("model", NO_MODEL)));
+    if (!isNamed
+        && kept.name().equals(DefaultModel.ENGLISH.modelName)
+        && !inference.isEnglish(input)) {
+      invocation
+          .terminal()
+          .note(
+              "the collection keeps its model, which understands only English; --model %s changes it"
+                  .formatted(DefaultModel.MULTILINGUAL.modelName));
+    }
+    return kept;
+  }
+
+  private DefaultModel defaultModel(SchemaInference inference, Input input) {
+    if (inference.isEnglish(input)) {
+      return DefaultModel.ENGLISH;
+    }
+    invocation
+        .terminal()
+        .note(
+            "the text is not only English, so it gets the model %s; --model overrides that"
+                .formatted(DefaultModel.MULTILINGUAL.modelName));
+    return DefaultModel.MULTILINGUAL;
   }
 
   /// Returns the definition that a replacement gets with these options.

@@ -153,11 +153,17 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
     String name = model.name();
     JsonNode status = describe(model);
     if (isMissing(status)) {
+      String target =
+          name
+              + DefaultModel.named(name)
+                  .map(known -> " (a download of " + known.sizeMb + " MB)")
+                  .orElse("")
+              + " on the server";
       if (isDryRun) {
-        terminal.note("the import would install the model " + name + " on the server");
+        terminal.note("the import would install the model " + target);
         return null;
       }
-      terminal.note("installing the model " + name + " on the server, which requires an admin");
+      terminal.note("installing the model " + target + ", which requires an admin");
       status = client.rest("models/install", request(model));
     }
     try (Progress progress = new Progress(terminal, "downloading", "MB")) {

@@ -17,6 +17,10 @@ public record ModelId(String name, String digest, String revision) {
   public static final String DIGEST_PARAM = "model_digest";
   public static final String REVISION_PARAM = "model_revision";
 
+  /// The default model for texts that are not English. It is installed with quantized weights.
+  public static final String MULTILINGUAL =
+      "sentence-transformers/paraphrase-multilingual-MiniLM-L12-v2";
+
   private static final Pattern DIGEST = Pattern.compile("[0-9a-f]{64}");
   private static final Pattern REVISION = Pattern.compile("\\w[\\w.-]{0,63}");
 

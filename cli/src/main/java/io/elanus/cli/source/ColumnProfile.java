@@ -3,7 +3,6 @@ package io.elanus.cli.source;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.common.ingest.ExactJson;
-import java.lang.Character.UnicodeScript;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
@@ -61,7 +60,6 @@ final class ColumnProfile {
   private static final int MIN_PROSE_CHARS = 40;
 
   private static final int TOKEN_CHARS = 8;
-  private static final int SCRIPT_PROBE_CHARS = 200;
 
   private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
   private final Map<Kind, String> firstLocations = new EnumMap<>(Kind.class);
@@ -76,7 +74,7 @@ final class ColumnProfile {
   private int values;
   private long characters;
   private int maxBytes;
-  private final Map<UnicodeScript, Integer> scripts = new EnumMap<>(UnicodeScript.class);
+  private final LanguageProfile language = new LanguageProfile();
 
   void add(JsonNode raw, Row row, boolean mayBeKey) {
     isText |= row.isText();
@@ -136,7 +134,7 @@ final class ColumnProfile {
 
   /// Returns whether the values or their members may have keywords.
   boolean hasWords() {
-    return values == 0 || hasNestedText || (!scripts.isEmpty() && !hasBytes);
+    return values == 0 || hasNestedText || (language.hasLetters() && !hasBytes);
   }
 
   boolean isComplete(int rows) {
@@ -153,17 +151,14 @@ final class ColumnProfile {
       // Links and identifiers are long, but nobody searches them by meaning.
       boolean isToken = text.chars().allMatch(each -> each > ' ' && each < 0x80);
       characters += isToken ? Math.min(text.length(), TOKEN_CHARS) : text.length();
-      text.codePoints()
-          .limit(SCRIPT_PROBE_CHARS)
-          .filter(Character::isLetter)
-          .forEach(letter -> scripts.merge(UnicodeScript.of(letter), 1, Integer::sum));
+      language.add(text);
     }
   }
 
   /// Returns a measure of how much prose the column has.
   long proseLength() {
     return type().isString() && !hasBytes
-        ? (scripts.isEmpty() ? Math.min(characters, 1) : characters)
+        ? (language.hasLetters() ? characters : Math.min(characters, 1))
         : 0;
   }
 
@@ -172,19 +167,8 @@ final class ColumnProfile {
     return maxBytes > SchemaInference.MAX_LENGTH ? DataType.TEXT : DataType.VARCHAR;
   }
 
-  /// Returns the script that decides how the text is split into words. That is Latin only if others
-  /// are rare, because most texts contain some Latin names.
-  UnicodeScript script() {
-    int letters = scripts.values().stream().mapToInt(Integer::intValue).sum();
-    UnicodeScript most =
-        scripts.entrySet().stream()
-            .filter(each -> each.getKey() != UnicodeScript.LATIN && 10L * each.getValue() > letters)
-            .max(Map.Entry.comparingByValue())
-            .map(Map.Entry::getKey)
-            .orElse(UnicodeScript.LATIN);
-    // Japanese has more Han characters than kana at times, but Chinese has no kana.
-    boolean hasKana = 20L * scripts.getOrDefault(UnicodeScript.HIRAGANA, 0) > letters;
-    return most == UnicodeScript.HAN && hasKana ? UnicodeScript.HIRAGANA : most;
+  LanguageProfile language() {
+    return language;
   }
 
   /// Returns the value that a CSV cell stands for, which is a string unless it looks like another.

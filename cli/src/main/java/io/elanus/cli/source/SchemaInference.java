@@ -9,14 +9,12 @@ import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
 import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.cli.client.CommandException;
-import java.lang.Character.UnicodeScript;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -60,10 +58,6 @@ public final class SchemaInference {
   /// Shorter lists under another name are vectors only if nothing else is.
   private static final int MIN_UNNAMED_DIMENSION = 16;
 
-  private static final String SEGMENTER =
-      "{\"tokenizer\":%s,\"filter\":[\"removepunct\",\"lowercase\"]}";
-  private static final String LINDERA = "{\"type\":\"lindera\",\"dict_kind\":\"%s\"}";
-
   /// The schema options from the command line.
   ///
   /// @param key the column of the primary key; null for `id` if it is unique, and empty to generate
@@ -71,7 +65,7 @@ public final class SchemaInference {
   /// @param embed the columns to search by meaning and by keywords; if there are none and no
   ///   vectors either, a text made of all columns, unless only one has text
   /// @param analyzer the JSON parameters of the analyzer of those columns, or null to choose it by
-  ///   their script
+  ///   their language
   /// @param types overrides the types of columns
   /// @param splits whether the first embedded column is split into passages
   /// @param syncs whether the collection is to be synchronized, which generated keys do not allow
@@ -97,6 +91,9 @@ public final class SchemaInference {
 
   /// The description of the embedded column if it is made of all others, and otherwise empty.
   private String joinedDescription = "";
+
+  /// Computes that column from a row.
+  private @Nullable Function<Row, JsonNode> joiner;
 
   /// The column that the model reads in place of the joined one, if any.
   private @Nullable String prose;
@@ -334,6 +331,7 @@ public final class SchemaInference {
     sample(input, row -> profile.add(join.apply(row), row, /* mayBeKey= */ false));
     columns.put(name, profile);
     joinedDescription = description;
+    joiner = join;
     return name;
   }
 
@@ -345,29 +343,51 @@ public final class SchemaInference {
     if (choices.analyzer() != null) {
       return choices.analyzer();
     }
-    UnicodeScript script = profile(column).script();
+    // Whatever the sample has, the analyzer keeps the words of every script that later rows bring.
+    LanguageProfile language = profile(column).language();
     String analyzer =
-        switch (script) {
-          case LATIN -> "{\"type\":\"english\"}";
-          case HAN -> "{\"type\":\"chinese\"}";
-          case HIRAGANA, KATAKANA -> SEGMENTER.formatted(LINDERA.formatted("ipadic"));
-          case HANGUL -> SEGMENTER.formatted(LINDERA.formatted("ko-dic"));
-          case THAI, LAO, KHMER, MYANMAR -> SEGMENTER.formatted("\"icu\"");
-          default -> "{\"type\":\"standard\"}";
-        };
+        "{\"type\":\"multilingual\"%s%s}"
+            .formatted(
+                language.isEnglish() ? ",\"stop_words\":[\"_english_\"]" : "",
+                language.isSoutheastAsian() ? ",\"dictionary\":true" : "");
     FieldSchema field = oldField(column);
     if (field == null
         || !(wasEmbedded(field) || Booleans.isTrue(field.typeParams().get(ENABLE_ANALYZER)))) {
       notes.accept(
-          "the column '%s' has %s script and gets the analyzer %s; --analyzer overrides that"
-              .formatted(column, script.name().toLowerCase(Locale.ROOT), analyzer));
+          "the column '%s' gets the analyzer %s; --analyzer overrides that"
+              .formatted(column, analyzer));
     }
     return analyzer;
   }
 
-  /// Returns whether an embedded column has a script that an English model cannot read.
-  public boolean needsMultilingualModel() {
-    return embedded.stream().anyMatch(column -> profile(column).script() != UnicodeScript.LATIN);
+  /// Returns whether an English model suits the columns that it would read. Reads all of `input` if
+  /// the sample is only a part, which costs little beside embedding it.
+  public boolean isEnglish(Input input) {
+    for (String column : prose == null ? embedded : List.of(prose)) {
+      LanguageProfile language =
+          isSamplePartial ? languageOfAllRows(input, column) : profile(column).language();
+      if (!language.isEnglish()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private LanguageProfile languageOfAllRows(Input input, String column) {
+    notes.accept("checking the language of all rows in the column '%s'".formatted(column));
+    LanguageProfile language = new LanguageProfile();
+    try (Input.Cursor cursor = input.open()) {
+      for (Row row = cursor.next(); row != null; row = cursor.next()) {
+        JsonNode value =
+            (joiner == null || prose != null) ? row.values().path(column) : joiner.apply(row);
+        String text =
+            value.isBinary()
+                ? RowConverter.decode(value.binaryValue())
+                : value.stringValue(/* defaultValue= */ null);
+        language.add(Objects.requireNonNullElse(text, ""));
+      }
+    }
+    return language;
   }
 
   /// Returns the schema of the collection `name`.

@@ -88,21 +88,23 @@ class ImportedValuesTest {
     return read(Files.write(directory.resolve(name), content), DETECTED, Map.of());
   }
 
+  private SchemaInference infer(Input input, Map<String, DataType> types) {
+    return new SchemaInference(
+        input,
+        new Choices(
+            /* key= */ null,
+            /* embed= */ List.of(),
+            /* analyzer= */ null,
+            types,
+            /* splits= */ false,
+            /* syncs= */ false),
+        /* old= */ null,
+        notes::add);
+  }
+
   private Imported read(Path file, ReadOptions options, Map<String, DataType> types) {
     Input input = Input.of(file, options, selection, notes::add);
-    CollectionSchema schema =
-        new SchemaInference(
-                input,
-                new Choices(
-                    /* key= */ null,
-                    /* embed= */ List.of(),
-                    /* analyzer= */ null,
-                    types,
-                    /* splits= */ false,
-                    /* syncs= */ false),
-                /* old= */ null,
-                notes::add)
-            .schema("c", /* model= */ null);
+    CollectionSchema schema = infer(input, types).schema("c", /* model= */ null);
     List<Row> rows = new ArrayList<>();
     try (Input.Cursor cursor = input.open()) {
       for (Row row = cursor.next(); row != null; row = cursor.next()) {
@@ -452,14 +454,13 @@ class ImportedValuesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "How to cook eggs, english",
-    "Elanus 西红柿炒鸡蛋怎么做, chinese",
-    "東京都内の料理教室を探す, ipadic",
-    "토마토 달걀 볶음, ko-dic",
-    "วิธีทำไข่เจียว, icu",
-    "Как приготовить яичницу, standard"
+    "How to cook eggs, _english_",
+    "Elanus 西红柿炒鸡蛋怎么做, multilingual\"}",
+    "Eier kochen ist nicht schwer, multilingual\"}",
+    "วิธีทำไข่เจียว, dictionary"
   })
-  void searchesAllTextWithAnAnalyzerForItsScript(String text, String analyzer) throws IOException {
+  void searchesAllTextWithAnAnalyzerForItsLanguage(String text, String analyzer)
+      throws IOException {
     CollectionSchema schema =
         read(
                 "a.csv",
@@ -472,6 +473,21 @@ class ImportedValuesTest {
     assertThat(schema.functions()).flatMap(FunctionSchema::inputs).containsExactly("all_text");
     assertThat(Objects.requireNonNull(schema.field("all_text")).typeParams().get("analyzer_params"))
         .contains(analyzer);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", ",tag"})
+  void findsAnotherLanguageBeyondTheSample(String secondColumn) throws IOException {
+    String english = "text" + secondColumn + ("\nA kite" + secondColumn).repeat(20_000);
+
+    assertThat(isEnglish(english)).isTrue();
+    assertThat(isEnglish(english + ("\n天上有一只风筝" + secondColumn).repeat(5000))).isFalse();
+  }
+
+  private boolean isEnglish(String csv) throws IOException {
+    Path file = Files.writeString(directory.resolve("a.csv"), csv);
+    Input input = Input.of(file, DETECTED, selection, notes::add);
+    return infer(input, Map.of()).isEnglish(input);
   }
 
   private String rowsOf(String name, String json) throws IOException {

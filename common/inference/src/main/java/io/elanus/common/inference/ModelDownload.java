@@ -48,6 +48,12 @@ final class ModelDownload {
           "1_Pooling/config.json",
           "sentence_bert_config.json",
           "tokenizer_config.json");
+  private static final String WEIGHTS = "onnx/model.onnx";
+
+  /// A quarter of the size. Despite its name, the file has only standard operators, and its
+  /// unsigned weights do not overflow on any processor.
+  private static final String QUANTIZED_WEIGHTS = "onnx/model_quint8_avx2.onnx";
+
   private static final String MAIN = "main";
   private static final long MAX_BYTES = 2L << 30;
 
@@ -170,9 +176,7 @@ final class ModelDownload {
       revision = fetch(model.revision(), "tokenizer.json", directory) ? model.revision() : MAIN;
       hasTokenizer = Files.exists(directory) || fetch(MAIN, "tokenizer.json", directory);
     }
-    if (!hasTokenizer
-        || !(fetch(revision, "onnx/model.onnx", directory)
-            || fetch(revision, "model.onnx", directory))) {
+    if (!hasTokenizer || !fetchWeights(revision, directory)) {
       throw DbException.invalid(
           "%s has no public model [%s] with tokenizer.json and onnx/model.onnx; expected a name such as Xenova/all-MiniLM-L6-v2"
               .formatted(hub.address(), name));
@@ -186,6 +190,15 @@ final class ModelDownload {
               directory.resolve(LocalModels.SOURCE_FILE), "{\"revision\": \"" + commit + "\"}"));
     }
     return revision.equals(MAIN);
+  }
+
+  private boolean fetchWeights(String revision, Path directory)
+      throws IOException, InterruptedException {
+    if (name.equals(ModelId.MULTILINGUAL) && fetch(revision, QUANTIZED_WEIGHTS, directory)) {
+      Files.move(directory.resolve(QUANTIZED_WEIGHTS), directory.resolve(WEIGHTS));
+      return true;
+    }
+    return fetch(revision, WEIGHTS, directory) || fetch(revision, "model.onnx", directory);
   }
 
   private void recordCommit(HttpResponse<?> response) throws IOException {

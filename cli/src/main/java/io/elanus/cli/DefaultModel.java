@@ -1,0 +1,25 @@
+package io.elanus.cli;
+
+import io.elanus.base.schema.ModelId;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// The embedding models that `elanus import` chooses from.
+enum DefaultModel {
+  ENGLISH("Xenova/all-MiniLM-L6-v2", 87),
+  MULTILINGUAL(ModelId.MULTILINGUAL, 122);
+
+  final String modelName;
+
+  /// The size of the download, which a hub reports only file by file.
+  final int sizeMb;
+
+  DefaultModel(String modelName, int sizeMb) {
+    this.modelName = modelName;
+    this.sizeMb = sizeMb;
+  }
+
+  static Optional<DefaultModel> named(String name) {
+    return Stream.of(values()).filter(model -> model.modelName.equals(name)).findFirst();
+  }
+}
