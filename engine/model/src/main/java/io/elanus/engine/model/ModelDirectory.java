@@ -37,6 +37,7 @@ import tools.jackson.databind.node.StringNode;
 ///
 /// @param maxTokens the length at which input is truncated
 /// @param weightBytes the size of the ONNX file and of its external data
+/// @param tokenizerBytes an estimate of the loaded tokenizer's memory
 /// @param digest covers the weights, the tokenizer and the options, but not the layout of the files
 record ModelDirectory(
     Path directory,
@@ -141,9 +142,11 @@ record ModelDirectory(
         mode,
         normalizes,
         maxTokens,
-        truncatesLeft(directory, name),
+        tokenizerOption(directory, name, "truncation", "direction").equals("Left"),
         weights.stream().mapToLong(file -> file.toFile().length()).sum(),
-        tokenizer.toFile().length(),
+        // A Unigram tokenizer builds a trie with a hash table in each node.
+        tokenizer.toFile().length()
+            * (tokenizerOption(directory, name, "model", "type").equals("Unigram") ? 34 : 12),
         digestOf(mode.name() + " " + normalizes + " " + maxTokens, tokenizer, weights));
   }
 
@@ -187,7 +190,7 @@ record ModelDirectory(
 
   /// Estimates the memory of the model's process while it is idle.
   long residentBytes() {
-    return PROCESS_BYTES + weightBytes + weightBytes / 4 + 12 * tokenizerBytes;
+    return PROCESS_BYTES + weightBytes + weightBytes / 4 + tokenizerBytes;
   }
 
   /// Estimates the memory for running `texts` inputs of up to `chars` characters each, for a model
@@ -222,11 +225,9 @@ record ModelDirectory(
     return List.copyOf(files);
   }
 
-  private static boolean truncatesLeft(Path directory, String name) {
+  private static String tokenizerOption(Path directory, String name, String... keys) {
     try {
-      return readValue(directory, "tokenizer.json", "truncation", "direction")
-          .asString("")
-          .equals("Left");
+      return readValue(directory, "tokenizer.json", keys).asString("");
     } catch (DbException e) {
       throw e.inContext("tokenizer of model [" + name + "] can't be loaded");
     }

@@ -225,6 +225,18 @@ class LocalModelsTest {
   }
 
   @Test
+  void reservesMoreForAUnigramTokenizer() throws IOException {
+    Path tokenizer = embedder.resolve("tokenizer.json");
+    String content = "{\"normalizer\":\"" + "x".repeat(1 << 20) + "\",\"model\":{\"type\":\"%s\"}}";
+    Files.writeString(tokenizer, content.formatted("WordPiece"));
+    long wordPiece = ModelDirectory.read(embedder, "embedder").residentBytes();
+    Files.writeString(tokenizer, content.formatted("Unigram"));
+
+    assertThat(ModelDirectory.read(embedder, "embedder").residentBytes())
+        .isGreaterThan(wordPiece + (20 << 20));
+  }
+
+  @Test
   void reportsCorruptTokenizer() throws IOException {
     Files.writeString(embedder.resolve("tokenizer.json"), "{}");
 
