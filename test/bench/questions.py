@@ -53,7 +53,8 @@ def measure(server, name, folder, options):
 
     manual = MANUALS[name]
     queries = queries_of(manual, folder, options.samples)
-    server.run("import", folder, "--collection", "manual", "--include", manual["include"], *(["--model", options.model] if options.model else []))
+    model = ["--model", options.model] if options.model else []
+    server.run("import", folder, "--collection", "manual", "--include", manual["include"], *model)
     lengths = [len(row["text"]) for row in server.json("query", "manual", "--output", "text", "--limit", 16_384)]
     report(name, held_out=manual["held_out"], passages=len(lengths), mean_chars=sum(lengths) // len(lengths))
     for kind, answers in queries.items():

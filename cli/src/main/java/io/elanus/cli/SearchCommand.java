@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Predicate;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -32,10 +33,9 @@ final class SearchCommand implements Command {
   /// More than for ranks, because a row that a search omits loses all of that search's score.
   private static final int MIN_WEIGHTED_CANDIDATES = 200;
 
-  /// The weights of the default model's cosine, of the BM25 score, and of that score again in a
-  /// passage that contains the query as a phrase. An identifier or a quoted sentence often means
-  /// little to the model. They come from `questions.py`.
-  private static final List<Double> WEIGHTS = List.of(1.0, 0.03, 0.3);
+  /// The further weight of the BM25 score in a passage that contains the query as a phrase. An
+  /// identifier or a quoted sentence often means little to the model. It comes from `questions.py`.
+  private static final double PHRASE_WEIGHT = 0.3;
 
   @Override
   public String help() {
@@ -72,14 +72,19 @@ final class SearchCommand implements Command {
     List<ObjectNode> searches = searches(invocation, fields);
     ObjectNode request = collection.request().put("limit", limit);
     ResultRows results = new ResultRows(invocation, collection, described);
+    Optional<DefaultModel> model =
+        described.path("functions").findValuesAsString("value").stream()
+            .flatMap(name -> DefaultModel.named(name).stream())
+            .findFirst();
     if (searches.size() == 1) {
       request.setAll(searches.getFirst());
-    } else if (fusesScores(described, searches)) {
+    } else if (model.isPresent() && fusesScores(described, searches)) {
       searches.add(phraseSearch(searches.getLast(), invocation.argument(1)));
       searches.forEach(search -> search.put("limit", Math.max(limit, MIN_WEIGHTED_CANDIDATES)));
       request.putArray("search").addAll(searches);
       ObjectNode rerank = request.putObject("rerank").put("strategy", "weighted");
-      WEIGHTS.forEach(rerank.putObject("params").putArray("weights")::add);
+      ArrayNode weights = rerank.putObject("params").putArray("weights");
+      weights.add(1.0).add(model.get().keywordWeight).add(PHRASE_WEIGHT);
     } else {
       searches.forEach(search -> search.put("limit", Math.max(limit, MIN_CANDIDATES)));
       request.putArray("search").addAll(searches);
@@ -107,7 +112,7 @@ final class SearchCommand implements Command {
     return true;
   }
 
-  /// Returns whether the [#WEIGHTS] apply. Scores tell a weak keyword match from a strong one,
+  /// Returns whether the weights apply. Scores tell a weak keyword match from a strong one,
   /// which ranks do not, but their scale depends on the model and the texts. The console's
   /// `search.js` makes the same choice.
   private static boolean fusesScores(JsonNode described, List<ObjectNode> searches) {
@@ -121,10 +126,6 @@ final class SearchCommand implements Command {
             .contains("random_sample");
     return !samples
         && described.findValuesAsString("description").contains(DerivedFields.HEADINGS)
-        && described
-            .path("functions")
-            .findValuesAsString("value")
-            .contains(SchemaOptions.DEFAULT_MODEL)
         && described.path("indexes").findValuesAsString("metricType").contains("COSINE")
         && searches.stream()
             .map(search -> search.path("annsField").asString())
