@@ -3,7 +3,7 @@
 import {NotLoaded} from '../actions.js';
 import * as api from '../api.js';
 import {FilterInput} from '../filters.js';
-import {ENGLISH_MODEL, ModelOffer, localModelOf, useModel} from '../models.js';
+import {ENGLISH_MODEL, MULTILINGUAL_MODEL, ModelOffer, localModelOf, useModel} from '../models.js';
 import {isSample, sampleQuestions} from '../sample.js';
 import {Card, Empty, Field, Loaded, Select, html, link, useEffect, useLoad, useState} from '../ui.js';
 import {Code} from './code.js';
@@ -15,7 +15,7 @@ import {VectorMap, plottableFields} from './map.js';
 // Not a valid name of a field.
 const HYBRID = 'all (hybrid)';
 const MIN_CANDIDATES = 50, MIN_WEIGHTED_CANDIDATES = 200;
-const WEIGHTS = [1, 0.03, 0.3];
+const WEIGHTS = new Map([[ENGLISH_MODEL, [1, 0.03, 0.3]], [MULTILINGUAL_MODEL, [1, 0.02, 0.3]]]);
 const HEADINGS = 'the headings above the passage, from elanus import';
 const MAX_SUGGESTIONS = 50;
 const PLACEHOLDERS = {text: 'What are you looking for?', vector: '[0.1, 0.2, …]', row: 'The primary key of a row'};
@@ -30,16 +30,16 @@ function queryMembers(mode, query) {
   }
 }
 
-/** Scores are fused for the passages and the model with which the weights were measured, and ranks otherwise. */
+/** Scores are fused for the passages and the default models, which the weights suit, and ranks otherwise. */
 function fuse({fields, functions, indexes}, searches, {query, filter, limit}) {
+  const weights = functions.flatMap(each => each.params ?? []).map(param => WEIGHTS.get(param.value)).find(Boolean);
   const fusesScores = !/random_sample/i.test(filter) && fields.some(field => field.description === HEADINGS)
-    && functions.some(each => each.params?.some(param => param.value === ENGLISH_MODEL))
-    && indexes.some(index => index.metricType === 'COSINE') && searches.map(each => each.annsField).join() === 'text_dense,text_bm25';
+    && weights && indexes.some(index => index.metricType === 'COSINE') && searches.map(each => each.annsField).join() === 'text_dense,text_bm25';
   const limited = (list, candidates) => list.map(each => ({...each, limit: Math.max(limit, candidates)}));
   if (!fusesScores) return {search: limited(searches, MIN_CANDIDATES), rerank: {strategy: 'rrf', params: {k: 1}}};
   const phrase = `phrase_match(text, ${JSON.stringify(query)})`;
   const phraseSearch = {...searches[1], filter: filter.trim() ? `(${filter}) and ${phrase}` : phrase};
-  return {search: limited([...searches, phraseSearch], MIN_WEIGHTED_CANDIDATES), rerank: {strategy: 'weighted', params: {weights: WEIGHTS}}};
+  return {search: limited([...searches, phraseSearch], MIN_WEIGHTED_CANDIDATES), rerank: {strategy: 'weighted', params: {weights}}};
 }
 
 /** Returns the same request as `elanus search` (SearchCommand) sends, so that both rank alike. */
