@@ -112,9 +112,9 @@ final class SearchCommand implements Command {
     return true;
   }
 
-  /// Returns whether the weights apply. Scores tell a weak keyword match from a strong one,
-  /// which ranks do not, but their scale depends on the model and the texts. The console's
-  /// `search.js` makes the same choice.
+  /// Returns whether the weights apply. Scores tell a weak keyword match from a strong one, which
+  /// ranks do not, but their scale depends on the model and the texts. The console's `search.js`
+  /// makes the same choice.
   private static boolean fusesScores(JsonNode described, List<ObjectNode> searches) {
     // A sample must be the last term of a filter, so it cannot be combined with a phrase.
     boolean samples =

@@ -50,7 +50,8 @@ class MultilingualAnalyzerTest {
 
   @Test
   void equalsTheEnglishAnalyzerOnEnglishText() {
-    String text = "The dogs weren't running — see “os.path_join(x86-64)”, café №5 → 3.14\n\tBeing it";
+    String text =
+        "The dogs weren't running — see “os.path_join(x86-64)”, café №5 → 3.14\n\tBeing it";
     Analyzer withStopWords =
         Analyzers.of("{\"type\":\"multilingual\",\"stop_words\":[\"_english_\"]}");
 
@@ -72,7 +73,8 @@ class MultilingualAnalyzerTest {
 
   @Test
   void segmentsThaiWithADictionary() {
-    assertThat(Analyzers.of("{\"type\":\"multilingual\",\"dictionary\":true}").tokens("Aทดสอบระบบ猫"))
+    assertThat(
+            Analyzers.of("{\"type\":\"multilingual\",\"dictionary\":true}").tokens("Aทดสอบระบบ猫"))
         .containsExactly(
             new Token("a", 0, 1, 0, 1),
             new Token("ทดสอบ", 1, 6, 1, 5),
