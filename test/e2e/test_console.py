@@ -604,6 +604,8 @@ def test_own_questions_and_own_rows_are_searched_by_meaning(page, tmp_path, toke
         expect(page.get_by_role("heading", name="by meaning")).to_be_visible()
         expect(page.locator(".hits .text").first).to_contain_text("whale")
         assert not {"hippopotamus", "cottager"} & set(titles.all_inner_texts()[:5])
+        hits = server.json("search", "sample_dictionary", "an animal that lives in the ocean", "--limit", 1)
+        assert "whale" in hits[0]["fields"]["definition"]
         screenshot(page, "model-installed")
         page.get_by_label("Filter").fill('category = "food"')
         press(page, "Search")
@@ -689,7 +691,7 @@ def test_a_csv_file_is_stored_exactly_and_its_bad_lines_are_named(page, table):
              f"{LARGE_KEY - 1};東京;;5;2000;last\n6;mixed;;;;", '7;"never closed;;;;', "8;swallowed;;;;"]
     dialog = choose_file(page, "rows.csv", "\r\n".join(lines))
     problems = {5: "id must be an integer", 6: "64 bits", 7: "102 bytes, but at most 100", 8: "Line 2 has the same id",
-                10: "onerror", "13–14": "not closed"}
+                10: "onerror", "13–14": "the following lines (1) cannot be read"}
     expect_problems(page, problems)
     press(dialog, "Add 4 rows")
     expect_outcomes(page, "Stored: 3 rows, lines 2–3, 11–12", "Not stored, because of a problem: 7 rows, lines 5–10, 13–14")
@@ -846,6 +848,7 @@ def test_forms_create_a_collection_and_change_its_rows(page, site):
     expect(row(page, str(LARGE_KEY))).to_contain_text(HOSTILE)
     expected = {"id": LARGE_KEY, "vector": [1, 0], "text": f"{HOSTILE}\n", "likes": None, "info": inputs["info"], **extra}
     assert stored() == [expected]
+    assert "multilingual" in json.dumps(site.rest("collections/describe", **notes)["fields"])
     press(page, "Insert row")
     expect(submit(page, "Insert", vector="[0, 1]", **inputs)).to_contain_text("already exists")
     press(page, "Cancel")
@@ -1107,6 +1110,11 @@ def test_actions_need_the_privileges_of_the_user(page, cinema):
         expect(act(page, verb, **inputs)).to_contain_text("permission deny")
         page.get_by_role("button", name="Cancel").click()
     assert load_state(cinema, "reviews") != "LoadStateNotLoad"
+    dialog = choose_file(page, "rows.jsonl", '{"id": 2, "vector": [0, 1]}')
+    press(dialog, "Add 1 row")
+    expect(dialog.get_by_role("alert")).to_contain_text("permission deny")
+    expect_outcomes(page, "Stored: 0 rows", "Not stored yet: 1 row, line 1")
+    press(dialog, "Close")
     for button, verb, inputs in (("Insert row", "Insert", {"id": "2", "vector": "[0, 1]"}), ("Edit", "Save", {"vector": "[0, 1]"}),
                                  ("Delete", "Delete", {})):
         press(page, button)

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
@@ -36,6 +37,11 @@ final class SearchCommand implements Command {
   /// The further weight of the BM25 score in a passage that contains the query as a phrase. An
   /// identifier or a quoted sentence often means little to the model. It comes from `questions.py`.
   private static final double PHRASE_WEIGHT = 0.3;
+
+  /// The description of the console's sample. Its keywords only stand in for a missing model: they
+  /// are too few to rank such short texts.
+  private static final String SAMPLE =
+      "Definitions from WordNet, © Princeton University, embedded by all-MiniLM-L6-v2.";
 
   @Override
   public String help() {
@@ -69,7 +75,11 @@ final class SearchCommand implements Command {
     RemoteCollection collection = invocation.collection(invocation.argument(0));
     JsonNode described = collection.client().rest("collections/describe", collection.request());
     List<JsonNode> fields = described.path("fields").valueStream().toList();
-    List<ObjectNode> searches = searches(invocation, fields);
+    String field = invocation.option("field");
+    if (field == null && described.path("description").asString().equals(SAMPLE)) {
+      field = "embedding";
+    }
+    List<ObjectNode> searches = searches(invocation, fields, field);
     ObjectNode request = collection.request().put("limit", limit);
     ResultRows results = new ResultRows(invocation, collection, described);
     Optional<DefaultModel> model =
@@ -146,8 +156,8 @@ final class SearchCommand implements Command {
     return field.path("type").asString().endsWith("Vector");
   }
 
-  private static List<ObjectNode> searches(Invocation invocation, List<JsonNode> fields) {
-    String chosen = invocation.option("field");
+  private static List<ObjectNode> searches(
+      Invocation invocation, List<JsonNode> fields, @Nullable String chosen) {
     List<JsonNode> vectors = fields.stream().filter(SearchCommand::isVector).toList();
     List<String> names = vectors.stream().map(field -> field.path("name").asString()).toList();
     List<JsonNode> candidates =

@@ -64,7 +64,9 @@ function parseCsv(text) {
   const records = [];
   let columns, named;
   splitCsv(text, (cells, lines, error) => {
-    const problem = error && 'A quoted value is not closed, or has a quote that is not doubled.';
+    const following = lines.lastLine - lines.line;
+    const consequence = following > 0 ? ` Until that is corrected, the rows in the following lines (${number(following)}) cannot be read either.` : '';
+    const problem = error && `A quoted value is not closed, or has a quote that is not doubled.${consequence}`;
     if (!columns) {
       named = new Set(cells.map(cell => cell.trim()));
       columns = cells.map((cell, i) => cell.trim() || `column_${i + 1}`);
@@ -72,7 +74,9 @@ function parseCsv(text) {
       const repeated = !invalid && columns.find((name, i) => columns.indexOf(name) < i);
       if (invalid || repeated) throw new Error(`Line ${lines.line} must name the columns. ${invalid ?? `It has ${excerpt(repeated)} twice.`}`);
     } else if (problem || cells.length !== columns.length) {
-      addRecord(records, {...lines, problem: problem ?? `The header has ${columns.length} columns, but this row has ${cells.length}.`});
+      const expected = columns.length === 1 ? '1 column' : `${columns.length} columns`;
+      const hint = cells.length > columns.length ? ' A value that contains the separator must be in double quotes.' : '';
+      addRecord(records, {...lines, problem: problem ?? `The header has ${expected}, but this row has ${cells.length}.${hint}`});
     } else {
       addRecord(records, {...lines, entries: cells.map((cell, i) => [columns[i], cell]).filter(([, cell]) => cell !== '')});
     }
@@ -216,7 +220,8 @@ export function toRows(table, collection, sources) {
     for (const field of required) {
       const mayBeEmpty = field.type === 'VarChar' && !field.primaryKey && !embedded.has(field.name);
       if (mayBeEmpty && table.isCsv && !row.has(field.name)) row.set(field.name, '');
-      if (!row.has(field.name) || (row.get(field.name) === '' && !mayBeEmpty)) throw new Error(`${field.name} has no value.`);
+      const value = embedded.has(field.name) ? row.get(field.name)?.trim() : row.get(field.name);
+      if (!row.has(field.name) || (value === '' && !mayBeEmpty)) throw new Error(`${field.name} has no value.`);
     }
     if (keyField && !row.has(keyField.name)) {
       // Not the converted values, whose types depend on the other rows.

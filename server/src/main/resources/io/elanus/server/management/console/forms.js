@@ -18,7 +18,7 @@ const KEY_TYPES = {
 
 const FIELD_TYPES = {
   Text: {...TEXT, nullable: true},
-  [SEARCHABLE_TEXT]: {...TEXT, elementTypeParams: {...TEXT.elementTypeParams, enable_analyzer: true}},
+  [SEARCHABLE_TEXT]: {...TEXT, elementTypeParams: {...TEXT.elementTypeParams, enable_analyzer: true, analyzer_params: {type: 'multilingual'}}},
   Integer: {dataType: 'Int64', nullable: true},
   Number: {dataType: 'Double', nullable: true},
   Boolean: {dataType: 'Bool', nullable: true},

@@ -12,9 +12,10 @@ const MAX_REJECTIONS_IN_A_ROW = 10;
 const RESEND_WINDOW_MS = 9 * 60_000;
 
 // The codes with which the server refuses a request before it writes, and those of them that a single row can cause.
-const INVALID_ROW = [1100, 1101, 1102, 1801, 1804], REFUSED = [...INVALID_ROW, 3, 100, 800, 1401, 2400];
+const INVALID_ROW = [1100, 1101, 1102, 1801, 1804], REFUSED = [...INVALID_ROW, 3, 8, 9, 100, 800, 1401, 2400];
 
-const isRefusal = ({code, message}) => (REFUSED.includes(code) && !message.includes('rows were written')) || message.includes('not primary');
+const isRefusal = error => api.isDenied(error) || error.message.includes('not primary')
+  || (REFUSED.includes(error.code) && !error.message.includes('rows were written'));
 
 /**
  * The `state` of each of `rows` is one of these:

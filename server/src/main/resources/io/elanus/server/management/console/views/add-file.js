@@ -78,6 +78,7 @@ export function AddFile({db, collection, session, onClose}) {
     setRun({phase: 'stopping'});
   };
   const rows = upload?.rows ?? [], countOf = states => rows.reduce((count, row) => count + states.includes(row.state), 0);
+  const suppliedKey = collection.fields.find(field => field.autoId && table?.columns.includes(field.name));
   const isRunning = ['running', 'stopping'].includes(phase), problems = rows.filter(row => row.problem);
   const valid = rows.length - countOf(['invalid']), unsent = countOf(['pending', 'unknown']), remaining = unsent + countOf(['rejected']);
   return html`
@@ -99,6 +100,8 @@ export function AddFile({db, collection, session, onClose}) {
         <p role="status">
           ${file.name} has ${rowCount(rows.length)}${problems.length > 0 && `, of which ${number(problems.length)} cannot be stored`}. Nothing is stored yet.
           ${valid > 0 && !upload.hasKeys && ' This collection generates its primary keys, so a file that is added twice is stored twice.'}
+          ${upload.hasKeys && suppliedKey && ` The column ${suppliedKey.name} replaces the generated primary key, so a row is skipped if another has its
+            value. Rename the column to keep it as an ordinary value.`}
         </p>`}
       ${isRunning && html`<${Progress} value=${valid - unsent} max=${valid} label="${number(valid - unsent)} of ${rowCount(valid)}" />`}
       <${Alert} error=${error} />
