@@ -31,7 +31,10 @@ public final class FuzzyMatchNode extends StringNodes.VariableWidthNode {
     super(slot);
     this.analyzer = FieldAnalyzer.of(field).defaultAnalyzer();
     this.terms =
-        analyzer.tokens(query).stream().map(Token::term).map(FuzzyMatchNode::codePoints).toList();
+        analyzer.forQueries().tokens(query).stream()
+            .map(Token::term)
+            .map(FuzzyMatchNode::codePoints)
+            .toList();
     this.maxEdits = maxEdits;
   }
 

@@ -219,7 +219,7 @@ public final class FilterRewriter {
 
   private static Set<String> analyze(Analyzer analyzer, List<String> texts) {
     return texts.stream()
-        .flatMap(text -> analyzer.tokens(text).stream())
+        .flatMap(text -> analyzer.forQueries().tokens(text).stream())
         .map(Token::term)
         .collect(Collectors.toSet());
   }

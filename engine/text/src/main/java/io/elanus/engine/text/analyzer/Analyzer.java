@@ -43,6 +43,12 @@ public final class Analyzer implements Tokenizer {
   }
 
   @Override
+  public Analyzer forQueries() {
+    Tokenizer ofQueries = tokenizer.forQueries();
+    return ofQueries.equals(tokenizer) ? this : new Analyzer(ofQueries, filters, files);
+  }
+
+  @Override
   public boolean canExpand() {
     return tokenizer.canExpand() || filters.stream().anyMatch(TokenFilter::canExpand);
   }

@@ -15,17 +15,24 @@ import java.util.function.Supplier;
 final class ReclaimableAnalyzer implements Tokenizer {
   private final Supplier<Analyzer> factory;
   private final boolean canExpand;
+  private final boolean differsForQueries;
   private volatile SoftReference<Analyzer> built;
 
   ReclaimableAnalyzer(Analyzer first, Supplier<Analyzer> factory) {
     this.factory = factory;
     this.canExpand = first.canExpand();
+    this.differsForQueries = !first.forQueries().equals(first);
     this.built = new SoftReference<>(first);
   }
 
   @Override
   public boolean canExpand() {
     return canExpand;
+  }
+
+  @Override
+  public Tokenizer forQueries() {
+    return differsForQueries ? (text, out) -> get().forQueries().tokenizeReserved(text, out) : this;
   }
 
   @Override

@@ -5,12 +5,19 @@ import java.nio.charset.StandardCharsets;
 import java.text.Normalizer;
 import java.util.Locale;
 import java.util.function.IntUnaryOperator;
+import java.util.regex.Pattern;
 import org.apache.lucene.analysis.miscellaneous.ASCIIFoldingFilter;
 
 /// The predicates and transformations behind the simple token filters.
 ///
 /// Thread-safe.
 public final class TermOps {
+  /// Greek capitals have no accents. Hebrew points, and in Russian the stress and the dots of `ё`,
+  /// are written mostly for learners.
+  private static final Pattern OPTIONAL_MARKS =
+      Pattern.compile(
+          "(?<=[\\p{IsGreek}\\p{IsHebrew}])\\p{Mn}++|(?<=\\p{IsCyrillic})\\u0301|(?<=е)\\u0308");
+
   private static final int REMOVED = -1;
 
   private TermOps() {}
@@ -43,19 +50,30 @@ public final class TermOps {
   }
 
   /// Unifies the spellings of a word in any script: letter case, including `ß` and the final sigma,
-  /// compatibility forms such as full-width letters and ligatures, digits and Arabic variants.
+  /// compatibility forms such as full-width letters and ligatures, digits, Arabic variants, and the
+  /// marks that Greek, Cyrillic and Hebrew often omit.
   public static String fold(String term) {
     String lower = lowerCase(term);
     if (lower.chars().allMatch(c -> c < 128)) {
       return lower;
     }
-    // Variation selectors only choose a glyph.
+    // Variation selectors only choose a glyph, and a soft hyphen only allows a line break.
     String plain =
         mapCodePoints(
-            Normalizer.normalize(lower, Normalizer.Form.NFKC),
+            Normalizer.normalize(lower.replace("\u00ad", ""), Normalizer.Form.NFKC),
             c -> ((c >= 0xfe00 && c <= 0xfe0f) || (c >= 0xe0100 && c <= 0xe01ef)) ? REMOVED : c);
     String folded = lowerCase(plain.toUpperCase(Locale.ROOT)).replace("i\u0307", "i");
-    return normalizeArabic(foldDigits(folded));
+    return normalizeArabic(foldDigits(withoutOptionalMarks(folded)));
+  }
+
+  private static String withoutOptionalMarks(String term) {
+    // The blocks from Greek to Hebrew.
+    if (term.chars().noneMatch(c -> c >= 0x370 && c < 0x600)) {
+      return term;
+    }
+    String decomposed = Normalizer.normalize(term, Normalizer.Form.NFD);
+    return Normalizer.normalize(
+        OPTIONAL_MARKS.matcher(decomposed).replaceAll(""), Normalizer.Form.NFC);
   }
 
   /// Replaces characters with their ASCII equivalents where they exist.

@@ -61,7 +61,7 @@ public final class Bm25Function extends TextFunction {
 
   /// Returns the analyzer for query strings. `name` selects one on a multi-analyzer field.
   public Analyzer queryAnalyzer(String name) {
-    return analyzer.named(name);
+    return analyzer.named(name).forQueries();
   }
 
   @Override

@@ -19,12 +19,12 @@ public sealed interface TermQuery {
 
   /// Analyzes `text` into the query for `text_match`.
   static TermQuery atLeast(Analyzer analyzer, String text, int minimum) {
-    return new AtLeast(hashes(analyzer.tokens(text)), minimum);
+    return new AtLeast(hashes(analyzer.forQueries().tokens(text)), minimum);
   }
 
   /// Analyzes `text` into the query for `phrase_match`.
   static TermQuery phrase(Analyzer analyzer, String text, long slop) {
-    List<Token> tokens = analyzer.tokens(text);
+    List<Token> tokens = analyzer.forQueries().tokens(text);
     return new Phrase(hashes(tokens), tokens.stream().mapToInt(Token::position).toArray(), slop);
   }
 

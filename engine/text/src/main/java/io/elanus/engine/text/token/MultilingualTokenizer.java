@@ -9,16 +9,15 @@ import org.jspecify.annotations.Nullable;
 /// each pair of adjacent characters, also across the end of a line. Unlike a dictionary's words,
 /// these do not depend on the context or the language, so a word is found wherever it occurs.
 ///
+/// A stored text also yields the single characters that can be words. A query yields only those
+/// that stand alone, so that it does not match every text that shares a character with it.
+///
 /// A word or a character takes one position.
 ///
 /// Thread-safe.
 public final class MultilingualTokenizer implements Tokenizer {
   /// Longer words are truncated, because normalization is quadratic in the number of marks.
   private static final int MAX_WORD_CHARS = 255;
-
-  /// A longer text also yields the single characters that can be words. A shorter one is most
-  /// likely a keyword, which should not match every text that shares a character with it.
-  private static final int MAX_KEYWORD_CHARS = 4;
 
   private enum Kind {
     SEPARATOR,
@@ -30,13 +29,24 @@ public final class MultilingualTokenizer implements Tokenizer {
   }
 
   private final @Nullable Tokenizer dictionary;
+  private final boolean isQuery;
 
   /// Creates a tokenizer.
   ///
   /// @param dictionary segments Thai, Lao, Khmer and Burmese, whose bigrams are less selective than
   ///   those of ideographs; null for bigrams
   public MultilingualTokenizer(@Nullable Tokenizer dictionary) {
+    this(dictionary, /* isQuery= */ false);
+  }
+
+  private MultilingualTokenizer(@Nullable Tokenizer dictionary, boolean isQuery) {
     this.dictionary = dictionary;
+    this.isQuery = isQuery;
+  }
+
+  @Override
+  public Tokenizer forQueries() {
+    return isQuery ? this : new MultilingualTokenizer(dictionary, /* isQuery= */ true);
   }
 
   @Override
@@ -63,8 +73,7 @@ public final class MultilingualTokenizer implements Tokenizer {
         int next = afterLineBreak(text, end);
         boolean hasNext = kindAt(text, next) == kind;
         String character = term(text, start, end);
-        if ((!continuesRun && !hasNext)
-            || (text.length() > MAX_KEYWORD_CHARS && canBeWord(character, continuesRun))) {
+        if ((!continuesRun && !hasNext) || (!isQuery && canBeWord(character, continuesRun))) {
           out.accept(new Token(character, start, end, position, 1));
         }
         if (hasNext) {
@@ -115,10 +124,11 @@ public final class MultilingualTokenizer implements Tokenizer {
     return end;
   }
 
-  /// Includes the parts of a decomposed Korean syllable, and the voicing marks of half-width kana.
+  /// Includes the parts of a decomposed Korean syllable, the voicing marks of half-width kana, and
+  /// the soft hyphen.
   private static boolean isMark(int c) {
     if (c < 0x300) {
-      return false;
+      return c == 0xad;
     }
     int type = Character.getType(c);
     return type == Character.NON_SPACING_MARK

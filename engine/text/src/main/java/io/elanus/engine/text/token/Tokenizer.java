@@ -15,6 +15,12 @@ public interface Tokenizer {
   /// overlapping tokens.
   void tokenize(String text, Consumer<Token> out);
 
+  /// Returns the tokenizer for the text of a query, which may omit tokens that only stored texts
+  /// need. For most tokenizers, that is the same one.
+  default Tokenizer forQueries() {
+    return this;
+  }
+
   /// Returns whether the output can be disproportionately larger than the input.
   default boolean canExpand() {
     return false;

@@ -12,6 +12,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 class MultilingualAnalyzerTest {
   private static final Analyzer ANALYZER = Analyzers.of("{\"type\":\"multilingual\"}");
 
+  /// As in a schema, whose analyzers can be reclaimed.
+  private static final Analyzer QUERIES = ANALYZER.reclaimable(() -> ANALYZER).forQueries();
+
   private static List<String> terms(Analyzer analyzer, String text) {
     return analyzer.tokens(text).stream().map(Token::term).toList();
   }
@@ -33,6 +36,14 @@ class MultilingualAnalyzerTest {
     "'\u1112\u1161\u11ab\u1100\u1173\u11af', 한글, 한국",
     "ПРОВЕРЬТЕ сервер 服务器, проверьте, север",
     "ΟΔΌΣ, οδός, οδ",
+    "Η Αθήνα, ΑΘΗΝΑ, θήνα",
+    "'Ёлка и за\u0301мок мой', елка замок, мои",
+    "שָׁלוֹם, שלום, של",
+    "'main\u00adtenance', maintenance, main",
+    "绿茶, 茶, 红茶",
+    "这个月份的设备清单 redis, Redis, 数据库备份",
+    "这个月份的设备清单, 月份 清单, 备份 数据",
+    "오라클데이터베이스 데모, 데이터베이스, 데려오다",
     "كِتَاب أحمد ٤٧, كتاب احمد 47, قمر",
     "हिन्दी भाषा, हिन्दी, दी",
     "วิธีทำไข่เจียว, ไข่, ข้าว",
@@ -43,9 +54,9 @@ class MultilingualAnalyzerTest {
   })
   void findsAWordOfAnyScript(String text, String word, String otherWord) {
     assertThat(terms(ANALYZER, text))
-        .containsAll(terms(ANALYZER, word))
-        .doesNotContainAnyElementsOf(terms(ANALYZER, otherWord));
-    assertThat(terms(ANALYZER, word)).isNotEmpty();
+        .containsAll(terms(QUERIES, word))
+        .doesNotContainAnyElementsOf(terms(QUERIES, otherWord));
+    assertThat(terms(QUERIES, word)).isNotEmpty();
   }
 
   @Test

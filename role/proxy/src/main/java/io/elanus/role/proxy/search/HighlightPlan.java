@@ -158,7 +158,7 @@ final class HighlightPlan {
 
   private static Set<String> terms(Analyzer analyzer, String text) {
     Set<String> terms = new HashSet<>();
-    analyzer.tokens(text).stream().map(Token::term).forEach(terms::add);
+    analyzer.forQueries().tokens(text).stream().map(Token::term).forEach(terms::add);
     return terms;
   }
 
