@@ -1,6 +1,7 @@
 package io.elanus.cli.source;
 
 import java.lang.Character.UnicodeScript;
+import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -25,9 +26,9 @@ final class LanguageProfile {
       Pattern.compile(
           "(?<![^\\s\"«„“¿¡'’])\\p{IsLatin}[\\p{IsLatin}\\p{M}]++(?=[.,;:!?\"»“”]*+(?:\\s|$))");
 
+  /// Without `in` and `is`, which are as common in German, Italian and Dutch.
   private static final Set<String> ENGLISH =
-      words(
-          "the of and to in is it that for with as on are be this by from or not you can was have");
+      words("the of and to it that for with as on are be this by from or not you can was have has");
 
   /// Of German, Dutch, the Romance and Nordic languages, Finnish, Polish, Czech, Turkish and
   /// Indonesian, without English words, common identifiers and the particles of names.
@@ -43,6 +44,13 @@ final class LanguageProfile {
           och att som inte det og ikke til er har jeg jag av af ja ei ovat
           nie jest oraz jak dla na jsou bir ve bu ile yang dan untuk dengan tidak ini dari
           """);
+
+  /// These are also particles of names, as in `Rio de Janeiro`, and so count only before a word in
+  /// lower case.
+  private static final Set<String> PARTICLES =
+      words("der den de la el en du di da del van un si em");
+
+  private static final Pattern LOWER_CASE_WORD = Pattern.compile(" \\p{Ll}");
 
   private static final Set<UnicodeScript> NEUTRAL =
       Set.of(UnicodeScript.LATIN, UnicodeScript.COMMON, UnicodeScript.INHERITED);
@@ -66,11 +74,19 @@ final class LanguageProfile {
     int foreign = (countOtherLetters(probe) + 1) / WORD_LETTERS;
     int all = foreign;
     int english = 0;
+    Matcher lowerCase = LOWER_CASE_WORD.matcher(probe);
+    boolean isProse = lowerCase.find();
     for (Matcher matcher = WORD.matcher(probe); matcher.find(); all++) {
+      // Without a word in lower case, the text is rather a name, such as `Los Angeles`.
+      boolean opensSentence =
+          isProse && (matcher.start() == 0 || probe.startsWith(". ", matcher.start() - 2));
       String word = matcher.group();
-      if (ENGLISH.contains(word)) {
+      String common = opensSentence ? word.toLowerCase(Locale.ROOT) : word;
+      if (ENGLISH.contains(common)) {
         english++;
-      } else if (FOREIGN.contains(word)
+      } else if (FOREIGN.contains(common)
+          || (PARTICLES.contains(common)
+              && (opensSentence || lowerCase.region(matcher.end(), probe.length()).lookingAt()))
           || (Character.isLowerCase(word.charAt(0)) && word.chars().anyMatch(c -> c >= 0x80))) {
         foreign++;
       }
