@@ -80,7 +80,7 @@ public record ModelConfig(
     @Key(
             value = LocalModels.MIN_MEMORY_SETTING,
             min = "0",
-            defaultValue = "512",
+            defaultValue = "640",
             unit = "MB",
             doc = "Memory that local models may reserve even if the budget has less to spare.")
         int localMinMemoryMb) {
