@@ -1,6 +1,7 @@
 package io.elanus.cli.source;
 
 import java.util.ArrayList;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -13,6 +14,9 @@ final class Sheet {
   private static final int SAMPLE_ROWS = 50;
   private static final int MAX_NAME_CHARS = 80;
   private static final Pattern NUMBER = Pattern.compile("(?=.*\\d)\\P{L}++");
+  private static final Pattern NO_VALUE =
+      Pattern.compile("(?i)\\P{L}*+|#?n/?a|none|null|tbd|unknown");
+  private static final int MAX_PROPERTY_ROWS = 5;
 
   /// A row that has a value.
   ///
@@ -61,17 +65,50 @@ final class Sheet {
     long usual = sample.stream().mapToLong(Row::width).sorted().toArray()[3 * sample.size() / 4];
     int index = 0;
     while (sample.get(index).width() < usual
+        && !lacksOneName(index, usual)
         && !(3 * sample.get(index).width() > 2 * usual && hasNumber(index + 1))) {
       index++;
     }
     // Above sparse rows, a title or the names of groups of columns can have that width too.
     while (index + 2 < sample.size()
+        && !lacksOneName(index, usual)
         && sample.get(index + 1).width() > sample.get(index).width()
         && !hasNumber(index + 1)
         && (hasNumber(index + 2) || sample.get(index).cells.contains(""))) {
       index++;
     }
-    return index;
+    return usual == 2 ? skipProperties(index) : index;
+  }
+
+  /// Whether a row is one cell short, and the next is like the data in its length and its numbers.
+  private boolean lacksOneName(int index, long usual) {
+    Row row = sample.get(index);
+    if (usual < 3 || row.width() != usual - 1 || index + 2 >= sample.size() || hasNumber(index)) {
+      return false;
+    }
+    IntSummaryStatistics lengths =
+        sample.stream().skip(index + 2L).mapToInt(each -> each.text().length()).summaryStatistics();
+    int length = sample.get(index + 1).text().length();
+    return length >= lengths.getMin()
+        && length <= lengths.getMax()
+        && (hasNumber(index + 1) ? row.cells.contains("") : !hasNumber(index + 2));
+  }
+
+  /// Rows like `Author | Ann` are as wide as a table of two columns. Its header is then the last
+  /// row without a number, if that is near the top and has a name for the second column.
+  private int skipProperties(int first) {
+    int last = sample.size() - 1;
+    while (last > first && hasNumber(last)) {
+      last--;
+    }
+    List<String> cells = sample.get(last).cells;
+    boolean isHeader =
+        last - first <= MAX_PROPERTY_ROWS
+            && 2 * last < sample.size()
+            && cells.size() == sample.getLast().cells.size()
+            && !cells.getFirst().isEmpty()
+            && !NO_VALUE.matcher(cells.getLast()).matches();
+    return isHeader ? last : first;
   }
 
   private boolean hasNumber(int index) {

@@ -155,6 +155,26 @@ final class SectionsTest {
         .startsWith("Birds\n| " + header.replace("\t", " | ") + " |\n| Kite");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"Bird\t\tFood", "Bird\tHome", "Author\tAnn\nBird\tHome\tFood"})
+  void aHeaderAboveTextMayLackAName(String top) {
+    assertThat(sheet(top + "\n" + "Red kite\tWales\tMice\n".repeat(200)).getLast())
+        .startsWith("Birds\n| Bird | ");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "Report\t2024\nBird\tSpan",
+        "Author\tAnn\nDate\t2024-01-01\n\nBird\tSpan",
+        "Bird\tSpan\nOwl\tn/a",
+        "Bird\tSpan\n\tcm"
+      })
+  void theHeaderOfTwoColumnsIsNeitherAPropertyNorData(String top) {
+    assertThat(sheet(top + "\n" + "Kite\t85\n".repeat(200)).getLast())
+        .startsWith("Birds\n| Bird | Span |\n| Kite");
+  }
+
   @Test
   void aRowThatExceedsAPassageNamesItsColumns() {
     assertThat(sheet("Bird\tNotes\tSpan\nKite\t" + PARAGRAPH.repeat(5) + "\t85"))
