@@ -38,6 +38,8 @@ final class BrokenWords {
   private static final Pattern UNSPACED_TAIL =
       Pattern.compile("\\h*+(" + UNSPACED + "++\\p{P}*+\\h*+)");
   private static final Pattern CONTINUATION = Pattern.compile("\\h*+(?:\\p{Ll}|" + UNSPACED + ")");
+  private static final Pattern CAPITALS = Pattern.compile("\\h*+\\p{Lu}{2,}+(?!\\p{L})");
+  private static final Pattern NUMBERED = Pattern.compile("\\h*+\\d++\\h.*\\p{L}|.*\\h\\d++");
   private static final Pattern WORD = Pattern.compile("(" + LETTERS + ")(?=(-" + LETTERS + ")?)");
 
   /// These follow a hyphen that stands for a part of the next word: `pre- and postwar`.
@@ -57,6 +59,7 @@ final class BrokenWords {
   }
 
   static void join(List<List<Line>> pages) {
+    pages.forEach(BrokenWords::markHeader);
     pages.forEach(page -> page.add(new Line(Line.TEXT, "")));
     BrokenWords words = new BrokenWords(pages.stream().flatMap(List::stream).toList());
     for (int i = 0; i < words.lines.size(); i++) {
@@ -66,6 +69,19 @@ final class BrokenWords {
       words.complete(i);
     }
     pages.forEach(page -> page.removeIf(words.emptied::contains));
+  }
+
+  /// [Margins] misses a header that names the current section. It has the page number at one end,
+  /// and a gap below it.
+  private static void markHeader(List<Line> page) {
+    List<Line> top = page.stream().dropWhile(line -> line.text.isEmpty()).limit(2).toList();
+    if (top.size() == 2 && top.getLast().text.isEmpty()) {
+      Line first = top.getFirst();
+      first.isMarginal |=
+          NUMBERED.matcher(first.text).matches()
+              && !CONTINUATION.matcher(first.text).lookingAt()
+              && !CAPITALS.matcher(first.text).lookingAt();
+    }
   }
 
   private void count(int index) {
@@ -104,7 +120,9 @@ final class BrokenWords {
       if (line.kind != Line.TEXT) {
         break;
       } else if ((!line.text.isEmpty() && !line.isMarginal)
-          || (next == index + 1 && CONTINUATION.matcher(line.text).lookingAt())) {
+          || (next == index + 1
+              && !Margins.isPageNumber(line)
+              && CONTINUATION.matcher(line.text).lookingAt())) {
         return next;
       } else if (lines.get(index).isMarginal) {
         break;
@@ -130,7 +148,9 @@ final class BrokenWords {
       // After a gap, the next line may be unrelated.
       boolean bridgesGap =
           isHyphenated
-              ? CONTINUATION.matcher(rest.text).lookingAt()
+              ? (CONTINUATION.matcher(rest.text).lookingAt()
+                  || (CAPITALS.matcher(head.group(2)).matches()
+                      && CAPITALS.matcher(rest.text).lookingAt()))
               : line.text.length() >= MIN_FULL_LINE_CHARS;
       if (!tail.lookingAt() || (next > last + 1 && !bridgesGap)) {
         return;

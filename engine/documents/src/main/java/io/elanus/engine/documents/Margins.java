@@ -3,12 +3,15 @@ package io.elanus.engine.documents;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /// Recognizes the page numbers and the running headers and footers of a PDF file: lines at the top
 /// or bottom of a page that, but for their numbers, are also there on another page.
 final class Margins {
   private static final int EDGE_LINES = 2;
+  private static final Pattern ROMAN_NUMBER =
+      Pattern.compile("(?iU)\\b(?=[ivxl])(?:xl|l?x{0,3})(?:ix|iv|v?i{0,3})\\b");
 
   private Margins() {}
 
@@ -40,7 +43,11 @@ final class Margins {
         .toList();
   }
 
+  static boolean isPageNumber(Line line) {
+    return line.isMarginal && keyOf(line).isEmpty();
+  }
+
   private static String keyOf(Line line) {
-    return Line.keyOf(line.text).replaceAll("\\d", "");
+    return Line.keyOf(ROMAN_NUMBER.matcher(line.text).replaceAll("")).replaceAll("\\d", "");
   }
 }

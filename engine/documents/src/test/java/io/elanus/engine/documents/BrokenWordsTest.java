@@ -41,6 +41,11 @@ final class BrokenWordsTest {
           double-spa-//ced text          | double-spa-ced=spaced//text
           追加のユー/ザーです。次に      | 追加のユーザーです。/次に
           软件/包管/理 apt               | 软件包管理/apt
+          INSTAL-//LATION, installation  | INSTALLATION,//installation
+          an AC-//The end                | an AC-//The end
+          com-/iv¶pact, compact//v       | compact,/iv¶compact//v
+          com-//Preface ix¶pact, compact//Preface x | compact,//Preface ix¶compact//Preface x
+          1 Pumps//com-¶Care 2//pact, compact | 1 Pumps//compact,¶Care 2//compact
           警告//系统                     | 警告//系统
           Manual/lubri-/1¶Manual/cation helps/2 | Manual/lubrication=lubri-cation/1¶Manual/helps/2
           """)
