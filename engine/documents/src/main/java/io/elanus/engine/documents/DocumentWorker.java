@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import javax.xml.parsers.SAXParser;
 import org.apache.tika.exception.TikaException;
 import org.apache.tika.extractor.DocumentSelector;
 import org.apache.tika.io.TikaInputStream;
@@ -101,6 +102,8 @@ public final class DocumentWorker {
     if (OpenDocumentPages.canRead(file)) {
       OpenDocumentPages.read(file, text);
       return text.finish();
+    } else if (file.toString().matches("(?is).*\\.do[ct][xm]")) {
+      context.set(SAXParser.class, new WordHeadings(text));
     }
     try (TikaInputStream content = TikaInputStream.get(file)) {
       parser.parse(content, new BodyContentHandler(text), metadata, context);

@@ -7,7 +7,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import org.apache.poi.hslf.usermodel.HSLFSlide;
@@ -17,7 +19,7 @@ import org.apache.poi.hssf.usermodel.HSSFWorkbook;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// `test_folders.py` covers PDF and the XML formats of Microsoft Office.
+/// `test_folders.py` covers PDF and more of the XML formats of Microsoft Office.
 final class DocumentWorkerTest {
   @TempDir Path directory;
 
@@ -48,6 +50,73 @@ final class DocumentWorkerTest {
       out.write(content.getBytes(StandardCharsets.UTF_8));
     }
     return file;
+  }
+
+  /// Each paragraph is its text, a colon and its properties.
+  private Path docx(String styles, String... paragraphs) throws IOException {
+    String schemas = "http://schemas.openxmlformats.org/";
+    String root = "<w:%1$s xmlns:w='" + schemas + "wordprocessingml/2006/main'>%2$s</w:%1$s>";
+    String link =
+        """
+        <Relationships xmlns="%1$spackage/2006/relationships">
+          <Relationship Id="a" Type="%1$sofficeDocument/2006/relationships/%2$s" Target="%3$s"/>
+        </Relationships>
+        """;
+    String types =
+        """
+        <Types xmlns="%spackage/2006/content-types">
+          <Default Extension="xml" ContentType="application/xml"/>
+          <Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>
+          <Override PartName="/word/document.xml"
+              ContentType="application/vnd.openxmlformats-officedocument.wordprocessingml.document.main+xml"/>
+        </Types>
+        """
+            .formatted(schemas);
+    String body =
+        String.join("\n", paragraphs)
+            .replaceAll("(\\w+):(.*)", "<w:p><w:pPr>$2</w:pPr><w:r><w:t>$1</w:t></w:r></w:p>");
+    Map<String, String> parts = new LinkedHashMap<>();
+    parts.put("[Content_Types].xml", types);
+    parts.put("_rels/.rels", link.formatted(schemas, "officeDocument", "word/document.xml"));
+    parts.put("word/document.xml", root.formatted("document", "<w:body>" + body + "</w:body>"));
+    if (!styles.isEmpty()) {
+      parts.put("word/_rels/document.xml.rels", link.formatted(schemas, "styles", "styles.xml"));
+      parts.put("word/styles.xml", root.formatted("styles", styles));
+    }
+    Path file = directory.resolve("a.docx");
+    try (ZipOutputStream out = new ZipOutputStream(Files.newOutputStream(file))) {
+      for (Map.Entry<String, String> part : parts.entrySet()) {
+        out.putNextEntry(new ZipEntry(part.getKey()));
+        out.write(part.getValue().getBytes(StandardCharsets.UTF_8));
+      }
+    }
+    return file;
+  }
+
+  @Test
+  void headingsOfADocxFileAreTheParagraphsWithAnOutlineLevel() throws Exception {
+    String styles =
+        """
+        <w:style w:styleId="a"><w:name w:val="heading 1"/></w:style>
+        <w:style w:styleId="b"><w:name w:val="Chapter"/><w:basedOn w:val="a"/></w:style>
+        <w:style w:styleId="c"><w:name w:val="Überschrift 2"/><w:pPr><w:outlineLvl w:val="1"/></w:pPr></w:style>
+        <w:style w:styleId="d"><w:name w:val="Heading Note"/><w:basedOn w:val="d"/></w:style>
+        <w:style w:styleId="e"><w:basedOn w:val="a"/><w:pPr><w:outlineLvl w:val="9"/></w:pPr></w:style>
+        """;
+    Path file =
+        docx(
+            styles,
+            "Based:<w:pStyle w:val='b'/>",
+            "German:<w:pStyle w:val='c'/>",
+            "Note:<w:pStyle w:val='d'/>",
+            "Contents:<w:pStyle w:val='e'/>",
+            "Direct:<w:outlineLvl w:val='2'/>",
+            "Former:<w:pPrChange><w:pPr><w:outlineLvl w:val='0'/></w:pPr></w:pPrChange>");
+
+    assertThat(linesOf(file))
+        .containsExactly("@1@Based", "@2@German", "Note", "Contents", "@3@Direct", "Former");
+    assertThat(linesOf(docx("", "Kites:<w:pStyle w:val='Heading1'/>", "Hover:")))
+        .containsExactly("@1@Kites", "Hover");
   }
 
   @Test
