@@ -1,5 +1,4 @@
 """Migrates from a real Milvus. Requires pymilvus, numpy, and $MILVUS_SERVER: `milvus-server` of the PyPI package milvus."""
-import json
 import os
 import subprocess
 import sys
@@ -31,6 +30,7 @@ def milvus(tmp_path_factory):
 
         wait_for("Milvus to start", connect)
         yield f"http://127.0.0.1:{port}"
+        connections.remove_connection("default")  # pymilvus would reject the address of the next Milvus.
 
 
 def create(name, fields, index, **options):
@@ -76,10 +76,10 @@ def test_migration_resumes_after_a_kill_and_every_row_is_equal(milvus, server, t
     server.run("migrate", "--from", milvus)
     keyed.insert([{"id": "a", "vector": bytes([1]), "tenant": 1}])
 
-    resumed = server.run("migrate", "--from", milvus, "--final", "--json")
+    resumed = [result for result in server.json("migrate", "--from", milvus, "--final") if "collection" in result]
 
-    assert [result["written"] for result in json.loads(resumed.stdout)] == [0, 1]
-    assert [(result["collection"], result["rows"], result["verified"]) for result in json.loads(resumed.stdout)] == [
+    assert [result["written"] for result in resumed] == [0, 1]
+    assert [(result["collection"], result["rows"], result["verified"]) for result in resumed] == [
         ("docs", ROWS, True), ("keyed", len(ODD_KEYS), True)]
     assert server.rows("current", ["count(*)"]) == [{"count(*)": ROWS}]
     assert server.rest("indexes/describe", collectionName="docs", indexName="vector")[0]["indexType"] == "IVF_FLAT"
