@@ -49,7 +49,7 @@ final class Sections {
   /// Further headings are ordinary text, so that one file cannot make millions of rows.
   private static final int MAX_SECTIONS = 50_000;
 
-  /// What a header must leave of a passage: a piece of 100 code points, and its line breaks.
+  /// The room that a header must leave: a piece of 100 code points, and its line breaks.
   private static final int MIN_ROOM_CHARS = 210;
 
   /// Further values lack the names of their columns, which multiply the size of a file.

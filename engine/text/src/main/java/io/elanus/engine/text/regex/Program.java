@@ -48,7 +48,7 @@ final class Program {
     boolean holds(int before, int after);
   }
 
-  /// What a match of a [Subprogram] means.
+  /// The meaning of a match of a [Subprogram].
   enum Mode {
     REQUIRE,
     FORBID,
