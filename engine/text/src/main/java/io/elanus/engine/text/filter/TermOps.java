@@ -57,10 +57,11 @@ public final class TermOps {
     if (lower.chars().allMatch(c -> c < 128)) {
       return lower;
     }
-    // Variation selectors only choose a glyph, and a soft hyphen only allows a line break.
+    // Variation selectors and joiners only choose a glyph, and a soft hyphen allows a line break.
     String plain =
         mapCodePoints(
-            Normalizer.normalize(lower.replace("\u00ad", ""), Normalizer.Form.NFKC),
+            Normalizer.normalize(
+                lower.replace("\u00ad", "").replace("\u200d", ""), Normalizer.Form.NFKC),
             c -> ((c >= 0xfe00 && c <= 0xfe0f) || (c >= 0xe0100 && c <= 0xe01ef)) ? REMOVED : c);
     String folded = lowerCase(plain.toUpperCase(Locale.ROOT)).replace("i\u0307", "i");
     return normalizeArabic(foldDigits(withoutOptionalMarks(folded)));

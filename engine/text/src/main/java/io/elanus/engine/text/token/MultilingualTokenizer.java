@@ -54,6 +54,7 @@ public final class MultilingualTokenizer implements Tokenizer {
     int position = 0;
     int start = 0;
     boolean continuesRun = false;
+    boolean startsWord = true;
     while (start < text.length()) {
       Kind kind = kindAt(text, start);
       if (kind == Kind.SEPARATOR) {
@@ -73,7 +74,8 @@ public final class MultilingualTokenizer implements Tokenizer {
         int next = afterLineBreak(text, end);
         boolean hasNext = kindAt(text, next) == kind;
         String character = term(text, start, end);
-        if ((!continuesRun && !hasNext) || (!isQuery && canBeWord(character, continuesRun))) {
+        if ((!continuesRun && !hasNext)
+            || (!isQuery && canBeWord(character, startsWord, hasNext))) {
           out.accept(new Token(character, start, end, position, 1));
         }
         if (hasNext) {
@@ -81,6 +83,7 @@ public final class MultilingualTokenizer implements Tokenizer {
           out.accept(new Token(character + term(text, next, last), start, last, position, 2));
         }
         continuesRun = hasNext;
+        startsWord = !hasNext || next > end;
         position++;
         start = next;
       }
@@ -88,9 +91,14 @@ public final class MultilingualTokenizer implements Tokenizer {
   }
 
   /// Accepts an ideograph, and the first syllable of a Korean word, whose rest may be a particle.
-  private static boolean canBeWord(String character, boolean continuesRun) {
-    UnicodeScript script = UnicodeScript.of(character.codePointAt(0));
-    return script == UnicodeScript.HAN || (script == UnicodeScript.HANGUL && !continuesRun);
+  /// The first and last kana of a run stand alone in a query such as `Pythonの`.
+  private static boolean canBeWord(String character, boolean startsWord, boolean hasNext) {
+    return switch (UnicodeScript.of(character.codePointAt(0))) {
+      case HAN -> true;
+      case HANGUL -> startsWord;
+      case HIRAGANA, KATAKANA -> startsWord || !hasNext;
+      default -> false;
+    };
   }
 
   private static Kind kindAt(String text, int offset) {
@@ -104,7 +112,9 @@ public final class MultilingualTokenizer implements Tokenizer {
         default -> (c == 'ー' || c == 'ｰ') ? Kind.CJK : Kind.WORD;
       };
     }
-    return CharTokenizer.isLetterOrDigit(c) ? Kind.WORD : Kind.SEPARATOR;
+    // Circled numbers start the items of a list, without a space.
+    boolean isBullet = (c >= '①' && c <= '⒛') || (c >= '❶' && c <= '➓');
+    return (CharTokenizer.isLetterOrDigit(c) && !isBullet) ? Kind.WORD : Kind.SEPARATOR;
   }
 
   private static int endOfRun(String text, int start, int maxChars) {
@@ -124,8 +134,8 @@ public final class MultilingualTokenizer implements Tokenizer {
     return end;
   }
 
-  /// Includes the parts of a decomposed Korean syllable, the voicing marks of half-width kana, and
-  /// the soft hyphen.
+  /// Includes the parts of a decomposed Korean syllable, the voicing marks of half-width kana, the
+  /// soft hyphen and the zero-width joiner. The non-joiner separates the affixes of Persian words.
   private static boolean isMark(int c) {
     if (c < 0x300) {
       return c == 0xad;
@@ -134,6 +144,7 @@ public final class MultilingualTokenizer implements Tokenizer {
     return type == Character.NON_SPACING_MARK
         || type == Character.COMBINING_SPACING_MARK
         || (c >= 0x1160 && c <= 0x11ff)
+        || c == 0x200d
         || c == 0xff9e
         || c == 0xff9f;
   }
