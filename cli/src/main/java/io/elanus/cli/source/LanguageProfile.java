@@ -21,10 +21,11 @@ final class LanguageProfile {
   /// The letters of another script that count as a word. An ideograph counts as two.
   private static final int WORD_LETTERS = 3;
 
-  /// A word between spaces or punctuation, but not a part of a path or an expression.
+  /// A word between spaces or punctuation, but not a part of a path or an expression, nor a
+  /// variable that is assigned.
   private static final Pattern WORD =
       Pattern.compile(
-          "(?<![^\\s\"«„“¿¡'’])\\p{IsLatin}[\\p{IsLatin}\\p{M}]++(?=[.,;:!?\"»“”]*+(?:\\s|$))");
+          "(?<![^\\s\"«„“¿¡'’])\\p{IsLatin}[\\p{IsLatin}\\p{M}]++(?=[.,;:!?\"»“”]*+(?:\\s(?!=)|$))");
 
   /// Without `in` and `is`, which are as common in German, Italian and Dutch.
   private static final Set<String> ENGLISH =
@@ -87,7 +88,7 @@ final class LanguageProfile {
       } else if (FOREIGN.contains(common)
           || (PARTICLES.contains(common)
               && (opensSentence || lowerCase.region(matcher.end(), probe.length()).lookingAt()))
-          || (Character.isLowerCase(word.charAt(0)) && word.chars().anyMatch(c -> c >= 0x80))) {
+          || hasForeignAccent(word)) {
         foreign++;
       }
     }
@@ -95,6 +96,13 @@ final class LanguageProfile {
     if (foreign > english && RARE * foreign >= all) {
       foreignWords += all;
     }
+  }
+
+  /// A capitalized word is rather a name, as in `José`. Vietnamese titles capitalize all words, but
+  /// have letters that English texts omit even from names.
+  private static boolean hasForeignAccent(String word) {
+    boolean isLowerCase = Character.isLowerCase(word.charAt(0));
+    return word.chars().anyMatch(c -> isLowerCase ? c >= 0x80 : (c >= 'Ạ' && c <= 'ỹ'));
   }
 
   private int countOtherLetters(String text) {

@@ -30,6 +30,7 @@ class LanguageProfileTest {
         "Old stars die in the end.",
         "A naïve guest of the café in 東京 paid for it.",
         "The angle α is the sum of β and γ.",
+        "con = sqlite3.connect(path)\nim = Image.open(path)",
         "import os\nfor el in se.items():\n    die(el.le, /usr/es/ist)"
       })
   void takesForEnglish(String text) {
@@ -53,6 +54,7 @@ class LanguageProfileTest {
         "Serwer jest restartowany co noc.",
         "Sunucu her gece yeniden başlatılır.",
         "Máy chủ khởi động lại mỗi đêm.",
+        "Nồi Cơm Điện Tử Cao Cấp",
         "Server dimulai ulang dengan skrip ini.",
         "Перезапустите nginx",
         "يعاد تشغيل الخادم",
