@@ -66,7 +66,7 @@ def test_only_real_headings_are_headings(server, tmp_path):
               for tag, page, mark in [("H1", 3, 0), ("P", 3, 1), ("P", 5, 0)])]
     write(tmp_path, {
         "a.pdf": pdf(plain, "Next"), "b.text": plain, "c.rtf": "{\\rtf1 " + "\\par ".join(lines) + "}",
-        "d.pdf": pdf("Care\nBe kind.\n1.1 Inlet\nfilter\nRinse it.", "", "Dry it.\nOil it.", "# reboot",
+        "d.pdf": pdf("Care\nBe kind.\n1.1 Inlet\nfilter\nRinse it.", "", "Dry it.\nOil it.", "# reboot\nreboot.",
                      catalog="/Outlines 101 0 R", objects=outline),
         "e.pdf": pdf("%/H1 << /MCID 0 >> BDC\nCare\n%EMC /P << /MCID 1 >> BDC\n# mainte-\nnance\n%EMC",
                      "%/P << /MCID 0 >> BDC\nNext\n%EMC", catalog="/MarkInfo << /Marked true >> /StructTreeRoot 101 0 R", objects=tags)})
@@ -76,7 +76,7 @@ def test_only_real_headings_are_headings(server, tmp_path):
     assert {path: passages(server, "real", path) for path in paths(server, "real")} == {
         "a.pdf": [(1, "", plain), (2, "", "Next")], "b.text": [(None, "", plain)], "c.rtf": [(None, "", plain)],
         "d.pdf": [(1, "Care", "Be kind."), (1, "Care > 1.1 Inlet filter", "Rinse it."), (3, "Care > 1.1 Inlet filter", "Dry it."),
-                  (3, "Care > Not printed", "Oil it."), (4, "Reboot", "# reboot")],
+                  (3, "Care > Not printed", "Oil it."), (4, "Reboot", "# reboot\nreboot.")],
         "e.pdf": [(1, "Care", "# maintenance\n(mainte-nance)"), (2, "Care", "Next")],
         "f.docx": [(None, "Care > Filter", plain)],
         "g.pptx": [(1, "Care", "# pumpctl"), (2, "", "Untitled"), (3, "Storage", "Dry")]}
@@ -86,13 +86,15 @@ def test_only_real_headings_are_headings(server, tmp_path):
 def test_hyphenated_words_and_the_headers_of_sheets_are_found(server, tmp_path):
     write(tmp_path, {"a.pdf": pdf("A well-\nknown pump needs lubri-\n1", "cation.\n2")})
     rows = [[], ["Stock of May"], [], ["Part", "Shelf", "Count"], *([f"valve{n}", "", n] for n in range(1, 200))]
-    write_xlsx(tmp_path / "b.xlsx", {"Empty": [], "Stock": rows})
+    prices = [["Author", "Ann"], [], ["Part", "Price"], *([f"pipe{n}", n] for n in range(1, 200))]
+    write_xlsx(tmp_path / "b.xlsx", {"Empty": [], "Stock": rows, "Prices": prices})
     sync(server, tmp_path, "layout")
     for word in "known", "lubrication":
         assert [hit["fields"]["page"] for hit in server.json("search", "layout", word)] == [1]
     stock = [text for *place, text in passages(server, "layout", "b.xlsx") if place == [2, "Stock"]]
     assert len(stock) > 3 and all("| Part | Shelf | Count |\n| valve" in text for text in stock)
     assert stock[-1].endswith("| valve199 |  | 199 |")
+    assert passages(server, "layout", "b.xlsx")[-1][2].startswith("| Part | Price |\n| pipe")
 
 
 def test_an_excerpt_joins_sentences_and_keeps_code(server, tmp_path):

@@ -3,6 +3,7 @@ package io.elanus.cli.source;
 import java.util.ArrayList;
 import java.util.IntSummaryStatistics;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
@@ -77,13 +78,21 @@ final class Sheet {
         && (hasNumber(index + 2) || sample.get(index).cells.contains(""))) {
       index++;
     }
-    return usual == 2 ? skipProperties(index) : index;
+    return skipProperties(index);
   }
 
-  /// Whether a row is one cell short, and the next is like the data in its length and its numbers.
+  /// Whether a row is one cell short, and the next is like the data in its values, its length and
+  /// its numbers.
   private boolean lacksOneName(int index, long usual) {
     Row row = sample.get(index);
     if (usual < 3 || row.width() != usual - 1 || index + 2 >= sample.size() || hasNumber(index)) {
+      return false;
+    }
+    boolean isTitle =
+        precedesEmptyRow(index)
+            || row.cells.stream().filter(cell -> !cell.isEmpty()).count() == 1
+            || row.cells.size() > sample.get(index + 1).cells.size();
+    if (isTitle || (!repeatsAValue(index + 1) && repeatsAValue(index + 2))) {
       return false;
     }
     IntSummaryStatistics lengths =
@@ -94,8 +103,10 @@ final class Sheet {
         && (hasNumber(index + 1) ? row.cells.contains("") : !hasNumber(index + 2));
   }
 
-  /// Rows like `Author | Ann` are as wide as a table of two columns. Its header is then the last
-  /// row without a number, if that is near the top and has a name for the second column.
+  /// Properties like `Author | Ann` can be as wide as the table. Its header is then the last row
+  /// without a number, if that is near the top and has a name for the last column. Such a row can
+  /// also be data, as `Widget | on request`, so the properties must be recognizable: by an empty
+  /// row below them, a colon, or a number where a header of two columns would have a name.
   private int skipProperties(int first) {
     int last = sample.size() - 1;
     while (last > first && hasNumber(last)) {
@@ -103,12 +114,29 @@ final class Sheet {
     }
     List<String> cells = sample.get(last).cells;
     boolean isHeader =
-        last - first <= MAX_PROPERTY_ROWS
+        last > first
+            && last - first <= MAX_PROPERTY_ROWS
+            && (precedesEmptyRow(last - 1)
+                || sample.get(last - 1).cells.getFirst().endsWith(":")
+                || (last == first + 1 && cells.size() == 2 && hasNumber(first)))
             && 2 * last < sample.size()
             && cells.size() == sample.getLast().cells.size()
             && !cells.getFirst().isEmpty()
             && !NO_VALUE.matcher(cells.getLast()).matches();
     return isHeader ? last : first;
+  }
+
+  private boolean precedesEmptyRow(int index) {
+    return sample.get(index + 1).line > sample.get(index).line + 1;
+  }
+
+  /// Whether a later row has one of the values of this row, which is then not a name.
+  private boolean repeatsAValue(int index) {
+    Set<String> cells = Set.copyOf(sample.get(index).cells);
+    return sample.stream()
+        .skip(index + 1L)
+        .flatMap(row -> row.cells.stream())
+        .anyMatch(cell -> !cell.isEmpty() && cells.contains(cell));
   }
 
   private boolean hasNumber(int index) {

@@ -12,6 +12,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -155,6 +156,13 @@ final class SectionsTest {
         .startsWith("Birds\n| " + header.replace("\t", " | ") + " |\n| Kite");
   }
 
+  @Test
+  void aTitleAboveAnEmptyRowMayBeAsWideAsTheTable() {
+    String top = "Census\tWales\t2024\n\nBird\tSpan\tMass\n";
+
+    assertThat(sheet(top + "Kite\t1\t2\n".repeat(200)).getLast()).startsWith("Birds\n| Bird | ");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"Bird\t\tFood", "Bird\tHome", "Author\tAnn\nBird\tHome\tFood"})
   void aHeaderAboveTextMayLackAName(String top) {
@@ -167,12 +175,34 @@ final class SectionsTest {
       strings = {
         "Report\t2024\nBird\tSpan",
         "Author\tAnn\nDate\t2024-01-01\n\nBird\tSpan",
+        "Author:\tAnn\nBird\tSpan",
         "Bird\tSpan\nOwl\tn/a",
+        "Bird\tSpan\nWren\t15\nOwl\tnot measured",
+        "Bird\tSpan\nWren\tsmall\nOwl\tlarge",
         "Bird\tSpan\n\tcm"
       })
   void theHeaderOfTwoColumnsIsNeitherAPropertyNorData(String top) {
     assertThat(sheet(top + "\n" + "Kite\t85\n".repeat(200)).getLast())
         .startsWith("Birds\n| Bird | Span |\n| Kite");
+  }
+
+  /// The header is as long as the rows, and no number tells them apart.
+  @ParameterizedTest
+  @CsvSource({
+    "'Region\tNorth\n\n', '', '%d a'",
+    "'\tCensus\n', '\t', '%d a'",
+    "'Census\t\t\tDraft\n', '', '%d a'",
+    "'Region\tNorth\n', '', 'same'"
+  })
+  void aTitleAboveTextIsNotTheHeader(String title, String indent, String food) {
+    String names = indent.isEmpty() ? "Bird\tHome\tFood" : "Home\tFood";
+    String rows =
+        IntStream.range(10, 99)
+            .mapToObj(
+                i -> (indent.isEmpty() ? "Ki" + i : "") + "\tWa" + i + "\t" + food.formatted(i))
+            .collect(Collectors.joining("\n"));
+
+    assertThat(sheet(title + indent + names + "\n" + rows).getLast()).contains("| Home | Food |");
   }
 
   @Test

@@ -21,6 +21,9 @@ final class BrokenWords {
   /// How far a word continues beyond empty lines, page numbers and the links of a page.
   private static final int MAX_SKIPPED_LINES = 1000;
 
+  /// How far the end of a word is sought beyond footnotes and captions.
+  private static final int MAX_INTERRUPTING_LINES = 40;
+
   /// A shorter line before a gap is a title or a cell, and has not reached the margin.
   private static final int MIN_FULL_LINE_CHARS = 20;
 
@@ -37,7 +40,8 @@ final class BrokenWords {
   private static final Pattern UNSPACED_HEAD = Pattern.compile(UNSPACED + "$");
   private static final Pattern UNSPACED_TAIL =
       Pattern.compile("\\h*+(" + UNSPACED + "++\\p{P}*+\\h*+)");
-  private static final Pattern CONTINUATION = Pattern.compile("\\h*+(?:\\p{Ll}|" + UNSPACED + ")");
+  private static final Pattern CONTINUATION =
+      Pattern.compile("\\h*+(?!https?:|www\\.)(?:\\p{Ll}|" + UNSPACED + ")");
   private static final Pattern CAPITALS = Pattern.compile("\\h*+\\p{Lu}{2,}+(?!\\p{L})");
   private static final Pattern NUMBERED = Pattern.compile("\\h*+\\d++\\h.*\\p{L}|.*\\h\\d++");
   private static final Pattern WORD = Pattern.compile("(" + LETTERS + ")(?=(-" + LETTERS + ")?)");
@@ -152,7 +156,11 @@ final class BrokenWords {
                   || (CAPITALS.matcher(head.group(2)).matches()
                       && CAPITALS.matcher(rest.text).lookingAt()))
               : line.text.length() >= MIN_FULL_LINE_CHARS;
-      if (!tail.lookingAt() || (next > last + 1 && !bridgesGap)) {
+      boolean isInterrupted = next > last + 1 && !bridgesGap;
+      if (isInterrupted && isHyphenated) {
+        guessWord(line, head.group(2), next);
+      }
+      if (isInterrupted || !tail.lookingAt()) {
         return;
       }
       line.text =
@@ -165,6 +173,22 @@ final class BrokenWords {
       }
       emptied.add(rest);
       last = next;
+    }
+  }
+
+  /// A footnote or a caption can stand between the parts of a word. Its end is then probably in the
+  /// next paragraph that starts in lower case, which is too uncertain to change the text.
+  private void guessWord(Line line, String head, int from) {
+    int end = Math.min(lines.size(), from + MAX_INTERRUPTING_LINES);
+    for (int i = from; i < end && lines.get(i).kind == Line.TEXT; i++) {
+      Line previous = lines.get(i - 1);
+      Matcher tail = TAIL.matcher(lines.get(i).text);
+      if ((previous.text.isEmpty() || previous.isMarginal)
+          && CONTINUATION.matcher(lines.get(i).text).lookingAt()
+          && tail.lookingAt()) {
+        line.spelling = head + tail.group(2);
+        return;
+      }
     }
   }
 

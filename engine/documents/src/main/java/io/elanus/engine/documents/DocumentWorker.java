@@ -22,6 +22,7 @@ import org.apache.tika.parser.ParseContext;
 import org.apache.tika.parser.Parser;
 import org.apache.tika.parser.epub.EpubParser;
 import org.apache.tika.parser.microsoft.OfficeParser;
+import org.apache.tika.parser.microsoft.OfficeParserConfig;
 import org.apache.tika.parser.microsoft.ooxml.OOXMLParser;
 import org.apache.tika.parser.microsoft.rtf.RTFParser;
 import org.apache.tika.parser.odf.OpenDocumentParser;
@@ -102,9 +103,8 @@ public final class DocumentWorker {
     if (OpenDocumentPages.canRead(file)) {
       OpenDocumentPages.read(file, text);
       return text.finish();
-    } else if (file.toString().matches("(?is).*\\.do[ct][xm]")) {
-      context.set(SAXParser.class, new WordHeadings(text));
     }
+    exposeStructure(file, context, text);
     try (TikaInputStream content = TikaInputStream.get(file)) {
       parser.parse(content, new BodyContentHandler(text), metadata, context);
     }
@@ -116,6 +116,22 @@ public final class DocumentWorker {
       Slides.arrange(file, text.pages());
     }
     return text.finish();
+  }
+
+  /// Makes the parser of `file` report what its events omit by default.
+  private static void exposeStructure(Path file, ParseContext context, ExtractedText text) {
+    if (file.toString().matches("(?is).*\\.do[ct][xm]")) {
+      context.set(SAXParser.class, new FilteringParser(new WordHeadings(text)::newFilter));
+    } else if (file.toString().matches("(?is).*\\.o[dt]t")) {
+      context.set(SAXParser.class, new FilteringParser(() -> new OpenDocumentAsides(text)));
+    } else if (file.toString().matches("(?is).*\\.xl[st][xm]")) {
+      context.set(SAXParser.class, new FilteringParser(() -> new MissingRows(text)));
+    } else if (file.toString().matches("(?is).*\\.xl[st]")) {
+      // This format has at most 65,536 rows, so each missing one can be written.
+      OfficeParserConfig config = new OfficeParserConfig();
+      config.setIncludeMissingRows(true);
+      context.set(OfficeParserConfig.class, config);
+    }
   }
 
   static Parser newParser() {

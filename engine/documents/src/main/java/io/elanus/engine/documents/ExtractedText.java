@@ -14,8 +14,12 @@ import org.xml.sax.helpers.DefaultHandler;
 /// U+001F, which the text of a document cannot imitate:
 ///
 /// - a digit starts a heading of that level;
-/// - `r` starts a row of a sheet, whose cells are separated by tabs;
+/// - `r` starts a row of a sheet, whose cells are separated by tabs; one without cells stands for
+///   all empty rows between two others;
 /// - `s` follows a line, and starts another spelling of its last word.
+///
+/// An aside, such as a footnote, a comment or a text box, follows the line that it interrupts, so
+/// that it is neither a part of a heading nor attached to a word.
 ///
 /// Not thread-safe.
 final class ExtractedText extends DefaultHandler {
@@ -26,6 +30,7 @@ final class ExtractedText extends DefaultHandler {
 
   private static final int MAX_CHARS = 16_000_000;
   private static final Set<String> PAGES = Set.of("page", "slide", "sheet", "slide-content");
+  private static final Set<String> ASIDES = Set.of("footnote", "endnote", "comment");
   private static final Pattern HEADING = Pattern.compile("h[1-6]");
   private static final Pattern LIGATURE = Pattern.compile("[\ufb00-\ufb06]");
 
@@ -36,10 +41,13 @@ final class ExtractedText extends DefaultHandler {
   private final List<Line> beforePages = new ArrayList<>();
   private final List<List<Line>> pages = new ArrayList<>();
   private final StringBuilder line = new StringBuilder();
+  private final StringBuilder asides = new StringBuilder();
+  private int asideDepth;
   private int kind = Line.TEXT;
   private int cellStart;
   private long chars;
   private boolean isAnnotation;
+  private boolean followsEmptyRow;
 
   /// Whether a line feed would only repeat the end of the previous line.
   private boolean hasEndedLine;
@@ -61,7 +69,11 @@ final class ExtractedText extends DefaultHandler {
   @Override
   public void startElement(String uri, String name, String qualifiedName, Attributes attributes) {
     String type = String.valueOf(attributes.getValue("class"));
-    if (name.equals("div")
+    if (asideDepth > 0 || (name.equals("div") && ASIDES.contains(type))) {
+      if (name.equals("div")) {
+        startAside();
+      }
+    } else if (name.equals("div")
         && PAGES.contains(type)
         && (pageClass.isEmpty() || pageClass.equals(type))) {
       pageClass = type;
@@ -78,7 +90,13 @@ final class ExtractedText extends DefaultHandler {
 
   @Override
   public void endElement(String uri, String name, String qualifiedName) {
-    if (kind == Line.ROW ? name.equals("tr") : HEADING.matcher(name).matches()) {
+    if (asideDepth > 0) {
+      if (name.equals("div")) {
+        endAside();
+        // Tika's line feed after the element does not end the surrounding line.
+        hasEndedLine = true;
+      }
+    } else if (kind == Line.ROW ? name.equals("tr") : HEADING.matcher(name).matches()) {
       startLine(Line.TEXT);
     } else if (kind == Line.ROW && name.equals("td")) {
       endCell();
@@ -106,11 +124,40 @@ final class ExtractedText extends DefaultHandler {
   void startLine(int next) {
     if (!line.toString().isBlank()) {
       endLine();
+    } else if (kind == Line.ROW) {
+      addEmptyRow();
     }
     line.setLength(0);
+    appendAsides();
     cellStart = 0;
     hasEndedLine = true;
     kind = next;
+  }
+
+  /// Notes an empty row of a sheet, which often separates the titles from the table.
+  void addEmptyRow() {
+    followsEmptyRow = true;
+  }
+
+  /// Holds back the text until the matching [#endAside]. Asides can be nested.
+  void startAside() {
+    asideDepth++;
+  }
+
+  void endAside() {
+    asides.append('\n');
+    if (--asideDepth == 0 && kind == Line.TEXT && line.isEmpty()) {
+      appendAsides();
+    }
+  }
+
+  private void appendAsides() {
+    if (asideDepth == 0 && !asides.isEmpty()) {
+      String text = asides.toString().strip();
+      asides.setLength(0);
+      kind = Line.TEXT;
+      append(text.isEmpty() ? "" : text + "\n");
+    }
   }
 
   void endCell() {
@@ -120,6 +167,11 @@ final class ExtractedText extends DefaultHandler {
   }
 
   void append(String part) {
+    if (asideDepth > 0) {
+      checkLength(chars + asides.length() + part.length());
+      asides.append(part);
+      return;
+    }
     chars += part.length();
     checkLength(chars);
     for (int i = 0; i < part.length(); i++) {
@@ -128,6 +180,7 @@ final class ExtractedText extends DefaultHandler {
         line.append((next == '\f' || next == '\n' || next == '\r' || next == MARK) ? ' ' : next);
       } else if (next == '\r' || !hasEndedLine) {
         endLine();
+        appendAsides();
       }
       hasEndedLine = next == '\r';
     }
@@ -140,7 +193,12 @@ final class ExtractedText extends DefaultHandler {
             .replaceAll(each -> Normalizer.normalize(each.group(), Normalizer.Form.NFKC));
     Line ended = new Line(kind, text.stripTrailing());
     ended.isMarginal = isAnnotation;
-    (pages.isEmpty() ? beforePages : pages.getLast()).add(ended);
+    List<Line> page = pages.isEmpty() ? beforePages : pages.getLast();
+    if (followsEmptyRow && kind == Line.ROW && !page.isEmpty() && page.getLast().kind == Line.ROW) {
+      page.add(new Line(Line.ROW, ""));
+    }
+    followsEmptyRow = false;
+    page.add(ended);
     line.setLength(0);
   }
 

@@ -10,12 +10,13 @@ import org.jsoup.nodes.Element;
 import org.jsoup.nodes.Node;
 import org.jsoup.nodes.TextNode;
 import org.jsoup.parser.Parser;
+import org.jsoup.select.NodeVisitor;
 import org.jspecify.annotations.Nullable;
 
 /// Extracts the text of an HTML file. It keeps the lines of its source, which Tika's events do not
 /// tell, so its blocks are separated by marks: the level of the heading that follows, or 0, between
 /// two characters U+001F.
-final class HtmlText {
+final class HtmlText implements NodeVisitor {
   /// The elements in which no block starts.
   private static final Set<String> UNDIVIDED =
       Set.of("pre", "table", "h1", "h2", "h3", "h4", "h5", "h6");
@@ -28,16 +29,17 @@ final class HtmlText {
   static String read(Path file, String encoding) throws IOException {
     HtmlText html = new HtmlText();
     Jsoup.parse(file, encoding, /* baseUri= */ "", Parser.htmlParser().setTrackPosition(true))
-        .traverse((node, _) -> html.add(node));
+        .traverse(html);
     return html.text.toString();
   }
 
-  private void add(Node node) {
+  @Override
+  public void head(Node node, int depth) {
     if (separates(node) || separates(node.previousSibling())) {
       append(text.isEmpty() || Character.isWhitespace(text.charAt(text.length() - 1)) ? "" : " ");
     }
-    if (node instanceof Element element && element.normalName().matches("h[1-6]")) {
-      text.append(MARK).append(element.normalName().charAt(1)).append(MARK);
+    if (isHeading(node)) {
+      text.append(MARK).append(node.normalName().charAt(1)).append(MARK);
     } else if (startsBlock(node)) {
       text.append(MARK).append(0).append(MARK);
     }
@@ -47,6 +49,17 @@ final class HtmlText {
       String whole = words.getWholeText().replace(ExtractedText.SOFT_HYPHEN, "");
       append(whole.replaceAll(isOneLine ? "[\\h\\s]+" : "[\\h\\r]+", " "));
     }
+  }
+
+  @Override
+  public void tail(Node node, int depth) {
+    if (isHeading(node)) {
+      text.append(MARK).append(0).append(MARK);
+    }
+  }
+
+  private static boolean isHeading(Node node) {
+    return node.normalName().matches("h[1-6]");
   }
 
   private static boolean startsBlock(Node node) {

@@ -149,6 +149,9 @@ final class OpenDocumentPages extends DefaultHandler {
   }
 
   private void endRow() {
+    if (cells.isEmpty()) {
+      text.addEmptyRow();
+    }
     for (int i = 0; i < rowRepeats && !cells.isEmpty(); i++) {
       text.startLine(Line.ROW);
       for (String cell : cells) {

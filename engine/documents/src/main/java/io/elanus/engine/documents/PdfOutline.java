@@ -170,11 +170,9 @@ final class PdfOutline {
     List<Match> matches = new ArrayList<>();
     for (int start = from; start < page.size() && comparedLines++ < MAX_COMPARED_LINES; start++) {
       String first = page.get(start).text.strip();
-      // Punctuation is ignored, but `# reboot` is not the title `Reboot`.
       if (first.isEmpty()
           || page.get(start).text.length() > 2 * MAX_TITLE_CHARS
-          || (!Character.isLetterOrDigit(first.charAt(0))
-              && Character.isLetterOrDigit(title.charAt(0)))) {
+          || !startsLike(title, first)) {
         continue;
       }
       String number = numberOf(first);
@@ -194,6 +192,20 @@ final class PdfOutline {
       }
     }
     return matches;
+  }
+
+  /// Keys ignore punctuation, case and numbers. But neither `# reboot`, nor the end of a sentence
+  /// in `reboot.`, nor `Table 4 Reboot` is the title `1 Reboot`, which would replace that line.
+  private static boolean startsLike(String title, String line) {
+    String titleNumber = numberOf(title);
+    String lineNumber = numberOf(line);
+    String titleDigits = titleNumber.replaceAll("\\D", "");
+    String lineDigits = lineNumber.replaceAll("\\D", "");
+    return (Character.isLetterOrDigit(line.charAt(0))
+            || !Character.isLetterOrDigit(title.charAt(0)))
+        && (Character.isLowerCase(title.charAt(titleNumber.length()))
+            || !Character.isLowerCase(line.charAt(lineNumber.length())))
+        && (titleDigits.isEmpty() || lineDigits.isEmpty() || titleDigits.equals(lineDigits));
   }
 
   private static String numberOf(String text) {

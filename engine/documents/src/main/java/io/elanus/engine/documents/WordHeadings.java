@@ -5,23 +5,17 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import javax.xml.parsers.SAXParser;
-import org.apache.tika.exception.TikaException;
-import org.apache.tika.utils.XMLReaderUtils;
 import org.xml.sax.Attributes;
 import org.xml.sax.SAXException;
-import org.xml.sax.SAXNotRecognizedException;
-import org.xml.sax.XMLReader;
 import org.xml.sax.helpers.AttributesImpl;
 import org.xml.sax.helpers.XMLFilterImpl;
-import org.xml.sax.helpers.XMLReaderAdapter;
 
 /// Marks the paragraphs of a `.docx` file that have an outline level as headings. Tika goes by the
-/// names of styles and does not report the levels, so it gets this parser, which watches the XML
-/// while Tika reads first the styles and then the paragraphs.
+/// names of styles and does not report the levels, so this class watches the XML while Tika reads
+/// first the styles and then the paragraphs. It also marks text boxes, which Tika does not delimit.
 ///
 /// Not thread-safe.
-final class WordHeadings extends SAXParser {
+final class WordHeadings {
   /// Styles can be based on each other in a cycle.
   private static final int MAX_BASE_STYLES = 32;
 
@@ -36,6 +30,10 @@ final class WordHeadings extends SAXParser {
 
   WordHeadings(ExtractedText text) {
     this.text = text;
+  }
+
+  XMLFilterImpl newFilter() {
+    return new Filter();
   }
 
   private int levelOf(String style) {
@@ -70,6 +68,8 @@ final class WordHeadings extends SAXParser {
         level = levelOf(value);
       } else if (isBody && depth == 1 && name.equals("outlineLvl")) {
         level = parseLevel(value);
+      } else if (name.equals("txbxContent")) {
+        text.startAside();
       } else if (name.equals("style")) {
         style = Objects.requireNonNullElse(attributes.getValue(uri, "styleId"), "");
       } else if (!style.isEmpty() && depth == 0) {
@@ -101,46 +101,10 @@ final class WordHeadings extends SAXParser {
       if (isHeading && name.equals("p")) {
         level = Line.TEXT;
         text.startLine(level);
+      } else if (name.equals("txbxContent")) {
+        text.endAside();
       }
       depth -= NESTING.matcher(name).matches() ? 1 : 0;
     }
-  }
-
-  /// Returns a new reader each time, because Tika parses a footnote in the middle of the body.
-  @Override
-  public XMLReader getXMLReader() throws SAXException {
-    try {
-      Filter filter = new Filter();
-      filter.setParent(XMLReaderUtils.getXMLReader());
-      return filter;
-    } catch (TikaException e) {
-      throw new SAXException(e);
-    }
-  }
-
-  @Override
-  @SuppressWarnings("deprecation") // SAXParser requires this method of SAX 1.
-  public org.xml.sax.Parser getParser() throws SAXException {
-    return new XMLReaderAdapter(getXMLReader());
-  }
-
-  @Override
-  public boolean isNamespaceAware() {
-    return true;
-  }
-
-  @Override
-  public boolean isValidating() {
-    return false;
-  }
-
-  @Override
-  public void setProperty(String name, Object value) throws SAXNotRecognizedException {
-    throw new SAXNotRecognizedException(name);
-  }
-
-  @Override
-  public Object getProperty(String name) throws SAXNotRecognizedException {
-    throw new SAXNotRecognizedException(name);
   }
 }

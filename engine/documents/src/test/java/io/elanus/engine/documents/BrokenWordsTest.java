@@ -46,6 +46,8 @@ final class BrokenWordsTest {
           com-/iv¶pact, compact//v       | compact,/iv¶compact//v
           com-//Preface ix¶pact, compact//Preface x | compact,//Preface ix¶compact//Preface x
           1 Pumps//com-¶Care 2//pact, compact | 1 Pumps//compact,¶Care 2//compact
+          photo-//1 See Smith/and Jones¶synthesis | photo-=photosynthesis//1 See Smith/and Jones¶synthesis
+          photo-//www.a.org¶Fig. 3//synthesis | photo-=photosynthesis//www.a.org¶Fig. 3//synthesis
           警告//系统                     | 警告//系统
           Manual/lubri-/1¶Manual/cation helps/2 | Manual/lubrication=lubri-cation/1¶Manual/helps/2
           """)

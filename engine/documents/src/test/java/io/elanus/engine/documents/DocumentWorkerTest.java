@@ -18,6 +18,7 @@ import org.apache.poi.hssf.usermodel.HSSFSheet;
 import org.apache.poi.hssf.usermodel.HSSFWorkbook;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.xml.sax.helpers.AttributesImpl;
 
 /// `test_folders.py` covers PDF and more of the XML formats of Microsoft Office.
 final class DocumentWorkerTest {
@@ -46,6 +47,10 @@ final class DocumentWorkerTest {
         """
             .formatted(body);
     try (ZipOutputStream out = new ZipOutputStream(Files.newOutputStream(file))) {
+      if (name.endsWith(".odt")) {
+        out.putNextEntry(new ZipEntry("mimetype"));
+        out.write("application/vnd.oasis.opendocument.text".getBytes(StandardCharsets.UTF_8));
+      }
       out.putNextEntry(new ZipEntry("content.xml"));
       out.write(content.getBytes(StandardCharsets.UTF_8));
     }
@@ -54,6 +59,13 @@ final class DocumentWorkerTest {
 
   /// Each paragraph is its text, a colon and its properties.
   private Path docx(String styles, String... paragraphs) throws IOException {
+    String body =
+        String.join("\n", paragraphs)
+            .replaceAll("(\\w+):(.*)", "<w:p><w:pPr>$2</w:pPr><w:r><w:t>$1</w:t></w:r></w:p>");
+    return docxOf(styles, body);
+  }
+
+  private Path docxOf(String styles, String body) throws IOException {
     String schemas = "http://schemas.openxmlformats.org/";
     String root = "<w:%1$s xmlns:w='" + schemas + "wordprocessingml/2006/main'>%2$s</w:%1$s>";
     String link =
@@ -72,9 +84,6 @@ final class DocumentWorkerTest {
         </Types>
         """
             .formatted(schemas);
-    String body =
-        String.join("\n", paragraphs)
-            .replaceAll("(\\w+):(.*)", "<w:p><w:pPr>$2</w:pPr><w:r><w:t>$1</w:t></w:r></w:p>");
     Map<String, String> parts = new LinkedHashMap<>();
     parts.put("[Content_Types].xml", types);
     parts.put("_rels/.rels", link.formatted(schemas, "officeDocument", "word/document.xml"));
@@ -117,6 +126,65 @@ final class DocumentWorkerTest {
         .containsExactly("@1@Based", "@2@German", "Note", "Contents", "@3@Direct", "Former");
     assertThat(linesOf(docx("", "Kites:<w:pStyle w:val='Heading1'/>", "Hover:")))
         .containsExactly("@1@Kites", "Hover");
+  }
+
+  @Test
+  void textBoxesOfADocxFileFollowTheirParagraph() throws Exception {
+    String box =
+        "<w:r><w:pict><w:txbxContent><w:p><w:r><w:t>Box</w:t></w:r></w:p></w:txbxContent></w:pict></w:r>";
+    String content = "<w:r><w:t>Red</w:t></w:r>" + box + "<w:r><w:t>start</w:t></w:r></w:p>";
+    String heading = "<w:p><w:pPr><w:outlineLvl w:val='0'/></w:pPr>";
+
+    assertThat(linesOf(docxOf("", heading + content + "<w:p>" + content)))
+        .containsExactly("@1@Redstart", "Box", "Redstart", "Box");
+  }
+
+  @Test
+  void footnotesFollowTheirLine() {
+    ExtractedText text = new ExtractedText(() -> false);
+    AttributesImpl footnote = new AttributesImpl();
+    footnote.addAttribute("", "class", "class", "CDATA", "footnote");
+    text.append("Red");
+    text.startElement("", "div", "div", footnote);
+    text.append("See Smith.\n");
+    text.endElement("", "div", "div");
+    text.append("\n kites");
+
+    assertThat(text.finish()).isEqualTo("Red kites\nSee Smith.\n");
+  }
+
+  @Test
+  void notesOfAnOdtFileFollowTheirParagraphAndDeletedTextIsOmitted() throws Exception {
+    String note =
+        "<x:note><x:note-citation>1</x:note-citation><x:note-body><x:p>Smith</x:p></x:note-body></x:note>";
+    String body =
+        "<text><x:tracked-changes><x:deletion><x:h>Owls</x:h></x:deletion></x:tracked-changes>"
+            + ("<x:h x:outline-level='1'>Red" + note + " kites</x:h>")
+            + "<x:p>They<annotation><x:p>Reword</x:p></annotation> hover</x:p></text>";
+
+    assertThat(linesOf(openDocument("a.odt", body)))
+        .containsExactly("@1@Red kites", "Smith", "They hover", "Reword");
+  }
+
+  @Test
+  void headingOfAnHtmlFileEndsWithItsElement() throws Exception {
+    Path file = Files.writeString(directory.resolve("a.html"), "<a><h2>Kites</h2></a>Monday");
+
+    assertThat(linesOf(file).getFirst()).endsWith("@2@Kites@0@Monday");
+  }
+
+  @Test
+  void emptyRowsOfASheetBecomeOne() throws Exception {
+    Path file = directory.resolve("a.xls");
+    try (HSSFWorkbook book = new HSSFWorkbook()) {
+      HSSFSheet sheet = book.createSheet("Birds");
+      sheet.createRow(1).createCell(0).setCellValue("Census");
+      sheet.createRow(5).createCell(0).setCellValue("Bird");
+      sheet.createRow(6).createCell(0).setCellValue("Kite");
+      book.write(file.toFile());
+    }
+
+    assertThat(linesOf(file)).endsWith("@1@Birds", "@r@Census", "@r@", "@r@Bird", "@r@Kite");
   }
 
   @Test
