@@ -180,13 +180,14 @@ class RepairIT {
         expected.removeAll(range(position * ROWS, (position + 1) * ROWS));
       }
     }
+    int lostUnflushed = 0;
     if (announced.contains("unflushed writes to collection default.main")) {
       Matcher counts = MAIN_LOSS.matcher(announced);
       assertThat(counts.find()).as(announced).isTrue();
       int kept = Integer.parseInt(counts.group(2));
       assertThat(counts.group(1)).isEqualTo(kept == ROWS ? null : Integer.toString(ROWS - kept));
       assertThat(announced).contains("deleted rows may return");
-      expected.removeAll(range(3 * ROWS + kept, 4 * ROWS));
+      lostUnflushed = ROWS - kept;
     }
     if (!name.endsWith(".wal")) {
       assertThat(announced).doesNotContain("unflushed");
@@ -194,8 +195,25 @@ class RepairIT {
     if (!problems.isEmpty() && fault != Fault.REMOVE && !name.endsWith("identity")) {
       assertThat(files(name.replaceFirst("/", "/.quarantine/.*/"))).hasSize(1);
     }
+    if (lostUnflushed > 0) {
+      // The rows before and after a gap are kept, so only its length is announced.
+      int gap = firstMissingUnflushedKey();
+      assertThat(gap + lostUnflushed).isLessThanOrEqualTo(4 * ROWS);
+      expected.removeAll(range(gap, gap + lostUnflushed));
+    }
     assertServes(
         expected, announced.matches("(?s).*default.other[^\n]*Kept: 0.*") ? Set.of() : Set.of(0L));
+  }
+
+  private int firstMissingUnflushedKey() throws IOException {
+    try (Elanus db = Elanus.start(data, SETTINGS);
+        RestClient rest = new RestClient(db.uri())) {
+      List<Long> keys = keys(rest, "main");
+      return IntStream.iterate(3 * ROWS, key -> key + 1)
+          .filter(key -> !keys.contains((long) key))
+          .findFirst()
+          .orElseThrow();
+    }
   }
 
   @Test
