@@ -51,7 +51,9 @@ final class ReplicationSimulation {
   private final boolean hasFaults;
   private final int replicas;
 
-  /// Most of a run is spent waiting for convergence, so most seeds have fewer writes meanwhile.
+  /// Most of a run is spent waiting for convergence, so most seeds have fewer writes meanwhile. So
+  /// have all with the WAL in the object store: with a budget of five uploads per second, such a
+  /// secondary applies broadcasts more slowly than the full workload makes them.
   private final boolean slowsBetweenFaults;
 
   private SimSite primary;
@@ -61,7 +63,8 @@ final class ReplicationSimulation {
       long seed, Mutation mutation, Set<Checker> checkers, Scenario scenario) {
     this.violations = new Violations(checkers);
     this.hasFaults = scenario == Scenario.REPLICATION;
-    this.slowsBetweenFaults = hasFaults && seed % 11 != 0;
+    this.slowsBetweenFaults =
+        hasFaults && (seed % 11 != 0 || !SimObjectWal.settingsFor(seed).isEmpty());
     this.rng = new Rng(seed).split("replication");
     this.scheduler = new SimScheduler(rng.split("schedule"));
     this.wan = new SimWan(scheduler, rng.split("wan"), mutation);
