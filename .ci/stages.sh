@@ -158,7 +158,7 @@ stage_clients() {
   say "Node.js SDK"
   need npm
   cp -r test/clients/node "$work"
-  (cd "$work/node" && npm install --loglevel=error --no-audit --no-fund && node smoke.mjs 127.0.0.1:19530)
+  (cd "$work/node" && npm ci --loglevel=error --no-audit --no-fund && node smoke.mjs 127.0.0.1:19530)
   stop_server
 }
 

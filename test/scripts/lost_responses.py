@@ -35,8 +35,9 @@ STALL_SECONDS = 180
 def install_writers(directory):
     """Returns the command of each client."""
     home = shutil.copytree(ROOT / "test/scripts/writers", directory / "writers")
-    shutil.copy(ROOT / "test/clients/node/package.json", home)
-    subprocess.check_call(["npm", "install", "--loglevel=error", "--no-audit", "--no-fund"], cwd=home)
+    for name in "package.json", "package-lock.json":
+        shutil.copy(ROOT / "test/clients/node" / name, home)
+    subprocess.check_call(["npm", "ci", "--loglevel=error", "--no-audit", "--no-fund"], cwd=home)
     subprocess.check_call(["mvn", "-B", "-q", "dependency:build-classpath", "-Dmdep.outputFile=classpath"], cwd=home)
     return {"python": [sys.executable, home / "writer.py"], "node": ["node", home / "writer.mjs"],
             "java": ["java", *JVM_OPTIONS, "-cp", (home / "classpath").read_text(), home / "Writer.java"]}
