@@ -2,9 +2,9 @@ package io.elanus.it.soak;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.elanus.testkit.ServerProcesses;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,11 +41,9 @@ public final class SoakServer implements AutoCloseable {
   public SoakServer(
       String command, String jvmOptions, Path directory, int budgetMb, Map<String, String> settings)
       throws IOException, InterruptedException {
-    try (ServerSocket first = new ServerSocket(0);
-        ServerSocket second = new ServerSocket(0)) {
-      port = first.getLocalPort();
-      managementPort = second.getLocalPort();
-    }
+    managementPort = ServerProcesses.freePort();
+    // Allocated last, because the further proxies of a cluster take the ports that follow it.
+    port = ServerProcesses.freePort();
     output = Files.createTempFile(directory, "server", ".log");
     ProcessBuilder launcher =
         new ProcessBuilder(
