@@ -61,8 +61,8 @@
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-    <errorprone.version>2.52.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
@@ -80,20 +80,20 @@
     <bcrypt.version>0.10.2</bcrypt.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <commons-csv.version>1.14.1</commons-csv.version>
-    <hash4j.version>0.31.0</hash4j.version>
-    <re2j.version>1.8</re2j.version>
-    <jgit.version>7.8.1.202611041320-r</jgit.version>
-    <tika.version>4.2.0</tika.version>
+    <hash4j.version>0.32.0</hash4j.version>
+    <re2j.version>1.9</re2j.version>
+    <jgit.version>8.0.0.202612020050-r</jgit.version>
+    <tika.version>4.3.0</tika.version>
     <jsoup.version>1.24.1</jsoup.version>
     <jts.version>1.20.0</jts.version>
-    <lucene.version>10.5.0</lucene.version>
+    <lucene.version>10.5.2</lucene.version>
     <!-- Stored terms depend on ICU and Lucene; see decision 0010 before an upgrade. -->
     <icu4j.version>78.3</icu4j.version>
     <jieba.version>1.0.2</jieba.version>
     <language.detector.version>0.6</language.detector.version>
     <!-- Since 1.29, the Linux library sends telemetry (docs/internals/decisions/0013). -->
     <onnxruntime.version>1.28.0</onnxruntime.version>
-    <tokenizers.version>0.40.0</tokenizers.version>
+    <tokenizers.version>0.42.0</tokenizers.version>
     <milvus.sdk.version>2.6.22</milvus.sdk.version>
     <jackson.annotations.version>2.23</jackson.annotations.version>
     <!-- Only other libraries use Jackson 2. They ask for a version with CVE-2026-68498. -->
@@ -102,21 +102,22 @@
     <kafka.version>4.4.0</kafka.version>
     <!-- Compression codecs for Parquet import, shared with the Kafka client. -->
     <brotli.version>0.1.2</brotli.version>
-    <lz4.version>1.16.0</lz4.version>
-    <snappy.version>1.1.10.12</snappy.version>
-    <zstd.version>1.5.7-29</zstd.version>
+    <lz4.version>1.17.1</lz4.version>
+    <snappy.version>1.1.10.13</snappy.version>
+    <zstd.version>1.6.0-3</zstd.version>
     <!-- Writes Parquet for `elanus export`; earlier versions only read. -->
     <hardwood.version>1.1.0.Beta3</hardwood.version>
-    <awssdk.version>2.59.1</awssdk.version>
-    <azure.blob.version>12.35.0</azure.blob.version>
-    <azure.identity.version>1.18.4</azure.identity.version>
-    <azure.http.version>1.1.4</azure.http.version>
-    <google.storage.version>v1-rev20260524-2.0.0</google.storage.version>
-    <google.client.version>2.9.2</google.client.version>
-    <google.http.version>2.2.0</google.http.version>
-    <google.auth.version>1.57.0</google.auth.version>
+    <awssdk.version>2.61.10</awssdk.version>
+    <azure.blob.version>12.37.3</azure.blob.version>
+    <azure.identity.version>1.19.1</azure.identity.version>
+    <azure.http.version>1.4.0</azure.http.version>
+    <google.storage.version>v1-rev20261117-2.9.4</google.storage.version>
+    <google.client.version>2.9.4</google.client.version>
+    <google.http.version>2.2.1</google.http.version>
+    <google.auth.version>1.61.0</google.auth.version>
     <!-- The version that jetcd brings. -->
     <failsafe.version>3.3.2</failsafe.version>
+    <!-- The newest version that has opentelemetry-exporter-sender-grpc-managed-channel. -->
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <!-- The web console's libraries. The files of Preact, Papa Parse and umap-js are checked in; see decision 0017. -->
     <preact.version>10.29.8</preact.version>
@@ -134,7 +135,7 @@
     <!-- A JUnit tag expression that selects the tests, and whether they run at their full size. See CONTRIBUTING.md. -->
     <test.tags>!full &amp; !deadline &amp; !long</test.tags>
     <elanus.full>false</elanus.full>
-    <surefire.version>3.5.4</surefire.version>
+    <surefire.version>3.7.0</surefire.version>
     <!-- So that -Dtest and -Dit.test work together with -am. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
     <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
@@ -218,9 +219,9 @@
   <build>
     <pluginManagement>
       <plugins>
-        <plugin><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
-        <plugin><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version></plugin>
-        <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.9.0</version></plugin>
+        <plugin><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
+        <plugin><artifactId>maven-jar-plugin</artifactId><version>3.5.1</version></plugin>
+        <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId><version>${surefire.version}</version>
           <configuration>
@@ -243,7 +244,7 @@
           </configuration>
         </plugin>
         <plugin>
-          <artifactId>maven-compiler-plugin</artifactId><version>3.14.1</version>
+          <artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version>
           <configuration>
             <showWarnings>true</showWarnings>
             <compilerArgs>
@@ -284,7 +285,7 @@
       <build>
         <plugins>
           <plugin>
-            <artifactId>maven-source-plugin</artifactId><version>3.3.1</version>
+            <artifactId>maven-source-plugin</artifactId><version>3.5.0</version>
             <executions><execution><goals><goal>jar-no-fork</goal></goals></execution></executions>
           </plugin>
           <plugin>
@@ -337,7 +338,7 @@
             .mvn/jvm.config silences the warning that Maven would print for every module.
           -->
           <plugin>
-            <artifactId>maven-toolchains-plugin</artifactId><version>3.2.0</version>
+            <artifactId>maven-toolchains-plugin</artifactId><version>3.3.0</version>
             <executions>
               <execution>
                 <goals><goal>select-jdk-toolchain</goal></goals>
@@ -394,14 +395,14 @@
         </pluginManagement>
         <plugins>
           <plugin>
-            <artifactId>maven-enforcer-plugin</artifactId><version>3.6.2</version>
+            <artifactId>maven-enforcer-plugin</artifactId><version>3.8.0</version>
             <executions>
               <execution>
                 <id>tools-and-dependencies</id>
                 <goals><goal>enforce</goal></goals>
                 <configuration>
                   <rules>
-                    <requireMavenVersion><version>[3.8.7,)</version></requireMavenVersion>
+                    <requireMavenVersion><version>[3.10.0,)</version></requireMavenVersion>
                     <banDuplicatePomDependencyVersions/>
                     <bannedDependencies>
                       <!-- These duplicate a library that is already used, or conflict with CONTRIBUTING.md. -->
@@ -428,7 +429,7 @@
           <plugin>
             <artifactId>maven-checkstyle-plugin</artifactId><version>3.6.0</version>
             <dependencies>
-              <dependency><groupId>com.puppycrawl.tools</groupId><artifactId>checkstyle</artifactId><version>12.3.1</version></dependency>
+              <dependency><groupId>com.puppycrawl.tools</groupId><artifactId>checkstyle</artifactId><version>14.6.0</version></dependency>
             </dependencies>
             <configuration>
               <configLocation>${maven.multiModuleProjectDirectory}/config/checkstyle.xml</configLocation>
@@ -452,7 +453,7 @@
             </executions>
           </plugin>
           <plugin>
-            <groupId>de.thetaphi</groupId><artifactId>forbiddenapis</artifactId><version>3.10</version>
+            <groupId>de.thetaphi</groupId><artifactId>forbiddenapis</artifactId><version>3.11</version>
             <configuration>
               <signaturesFiles><signaturesFile>${maven.multiModuleProjectDirectory}/config/forbidden-apis.txt</signaturesFile></signaturesFiles>
               <failOnMissingClasses>false</failOnMissingClasses>
@@ -484,7 +485,7 @@
       <build>
         <plugins>
           <plugin>
-            <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.11.0</version>
+            <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.12.0</version>
             <configuration>
               <java>
                 <includes><include>src/main/java/**/*.java</include><include>src/test/java/**/*.java</include></includes>

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # Installs what the stages of .ci/run need, unless it is installed. Debian packages go into the system, Kafka into the
 # user's cache, and everything else into target/ci, where later runs find it.
-# Needs Python 3.11, npm, Go, micromamba, curl and OpenSSL.
+# Needs Python 3.15, Node.js 26, Go 1.27, micromamba, curl and OpenSSL.
 
 need() { command -v "$1" >/dev/null || fail "$1 is missing: ${2:-install it}"; }
 
@@ -25,7 +25,7 @@ install_debian_packages() {
   { command -v ip && command -v nft; } >/dev/null || packages+=(iproute2 nftables)
   compgen -G "/usr/lib/*/faketime/libfaketimeMT.so.1" >/dev/null || packages+=(libfaketime)
   [ -n "${JAVA_17_HOME:-}" ] || compgen -G "/usr/lib/jvm/*17*/bin/javac" >/dev/null || packages+=(openjdk-17-jdk-headless)
-  command -v mvn >/dev/null || packages+=(maven) # For the projects that are built as their users would, on JDK 17.
+  command -v mvn >/dev/null || packages+=(maven) # For the projects that are built as their users would, without ./mvnw.
   command -v promtool >/dev/null || packages+=(prometheus)
   command -v chromium >/dev/null || packages+=(chromium)
   if [ ${#packages[@]} != 0 ]; then
@@ -41,7 +41,7 @@ install_s3_server() {
     need go "install it, or versitygw another way"
     # Go caches the compilation, so only the first run on a machine is slow.
     # Fewer garbage collections in the compiler, no inlining and no debug symbols shorten it.
-    GOGC=400 GOBIN=$work/bin go install -gcflags='all=-l -dwarf=false' -ldflags='-s -w' github.com/versity/versitygw/cmd/versitygw@v1.8.0
+    GOGC=400 GOBIN=$work/bin go install -gcflags='all=-l -dwarf=false' -ldflags='-s -w' github.com/versity/versitygw/cmd/versitygw@v1.12.0
   fi
 }
 
@@ -49,7 +49,7 @@ install_cloud_emulators() {
   export PATH=$PATH:$work/azurite/node_modules/.bin
   if ! command -v azurite-blob >/dev/null; then
     need npm "install it, or Azurite another way"
-    npm install --prefix "$work/azurite" --loglevel=error --no-audit --no-fund --ignore-scripts azurite@3.35.0
+    npm install --prefix "$work/azurite" --loglevel=error --no-audit --no-fund --ignore-scripts azurite@3.38.0
   fi
   if ! command -v fake-gcs-server >/dev/null; then
     need go "install it, or fake-gcs-server another way"

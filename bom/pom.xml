@@ -18,7 +18,7 @@
 
   <properties>
     <grpc.version>1.86.0</grpc.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
   </properties>
 
   <dependencyManagement>
@@ -59,8 +59,8 @@
   <build>
     <pluginManagement>
       <plugins>
-        <plugin><artifactId>maven-install-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><artifactId>maven-deploy-plugin</artifactId><version>3.1.4</version></plugin>
+        <plugin><artifactId>maven-install-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><artifactId>maven-deploy-plugin</artifactId><version>3.2.0</version></plugin>
         <plugin><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>
       </plugins>
     </pluginManagement>

@@ -1,5 +1,5 @@
 # Build from the root of the repository: docker build -f deploy/Dockerfile -t elanus:0.1.0 .
-FROM maven:3.9-eclipse-temurin-25 AS build
+FROM maven:3.10-eclipse-temurin-25 AS build
 WORKDIR /src
 COPY . .
 RUN mvn -B -ntp -Dmaven.test.skip -pl dist -am package

@@ -103,7 +103,7 @@
         </executions>
       </plugin>
       <plugin>
-        <artifactId>maven-antrun-plugin</artifactId><version>3.1.0</version>
+        <artifactId>maven-antrun-plugin</artifactId><version>3.2.0</version>
         <executions>
           <execution>
             <!-- For `elanus version`. The file is empty outside a Git checkout. -->

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes a release for this platform in dist/target/release; CONTRIBUTING.md lists its files. Needs Python 3.9 or newer.
+# Makes a release for this platform in dist/target/release; CONTRIBUTING.md lists its files. Needs Python 3.15 or newer.
 #   --quick         omits the Maven artifacts that need JDK 25, whose Javadoc takes minutes
 #   --archive-only  omits the wheels and all Maven artifacts
 # Both reuse the existing build if it is current. The last line of the output is the path of the archive.
@@ -26,8 +26,7 @@ elif [ "$1" = --quick ]; then
 fi
 
 say "third-party licenses"
-# The multithreaded builder of Maven 3.8 hangs on an aggregating goal.
-maven -T1 -b singlethreaded -pl dist -am -Dmaven.main.skip -Dprotoc.skip -Dmaven.resources.skip compile \
+maven -T1 -pl dist -am -Dmaven.main.skip -Dprotoc.skip -Dmaven.resources.skip compile \
   org.codehaus.mojo:license-maven-plugin:2.7.1:aggregate-add-third-party -Dlicense.force -Dlicense.failOnMissing \
   -Dlicense.excludedGroups='^io\.elanus$' -Dlicense.excludedScopes=test,provided,system -Dlicense.outputDirectory="$PWD/dist/target"
 

@@ -41,11 +41,10 @@ install_command() {
     for_jdk="brew install --cask temurin@25" for_maven="brew install maven"
   elif has apt-get; then
     grep -qsE 'CODENAME=(buster|bullseye|bookworm|bionic|focal)$' /etc/os-release || for_jdk="sudo apt-get install openjdk-25-jdk-headless"
-    grep -qsE 'CODENAME=(buster|bullseye|bionic|focal|jammy)$' /etc/os-release || for_maven="sudo apt-get install maven"
   elif has dnf; then
-    for_jdk="sudo dnf install java-25-openjdk-devel" for_maven="sudo dnf install maven"
+    for_jdk="sudo dnf install java-25-openjdk-devel"
   elif has zypper; then
-    for_jdk="sudo zypper install java-25-openjdk-devel" for_maven="sudo zypper install maven"
+    for_jdk="sudo zypper install java-25-openjdk-devel"
   elif has pacman; then
     for_jdk="sudo pacman -S jdk25-openjdk" for_maven="sudo pacman -S maven"
   fi
@@ -170,7 +169,7 @@ Elanus runs on Linux with glibc and on macOS, on x86-64 and 64-bit ARM. On Windo
 
 is_supported_maven() {
   [[ $(JAVA_HOME=$jdk "$1" --batch-mode --version 2>/dev/null) =~ Apache\ Maven\ ([0-9]+)\.([0-9]+)\.([0-9]+) ]] &&
-    ((BASH_REMATCH[1] * 10000 + BASH_REMATCH[2] * 100 + BASH_REMATCH[3] >= 30807))
+    ((BASH_REMATCH[1] * 10000 + BASH_REMATCH[2] * 100 + BASH_REMATCH[3] >= 31000))
 }
 
 # Sets `maven` to the path of its program. Needs `jdk`.
@@ -178,7 +177,7 @@ provide_maven() {
   local tool digest addresses archive directory
   if maven=$(command -v mvn) && (use_unicode_locale; is_supported_maven "$maven"); then return; fi
   read_pin maven
-  has_cached_maven || download "Maven 3.8.7 or newer" has_cached_maven
+  has_cached_maven || download "Maven 3.10 or newer" has_cached_maven
   maven=$directory/bin/mvn
 }
 

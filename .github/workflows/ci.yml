@@ -51,7 +51,7 @@ jobs:
     runs-on: ubuntu-24.04
     # Ubuntu ships Chromium only as a snap. The privileges are for the tests that mount a small file system.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init
     timeout-minutes: 300
     env:
@@ -62,7 +62,7 @@ jobs:
       - name: Install the prerequisites
         run: |
           apt-get update -qq
-          apt-get install -y -qq --no-install-recommends bzip2 python3-venv unzip
+          apt-get install -y -qq --no-install-recommends bzip2 unzip
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
@@ -70,10 +70,15 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: "22"
+          node-version: "26"
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      # The builds of actions/setup-python need a newer glibc than this container has.
+      - name: Install Python
+        run: |
+          micromamba create -q -y -p /opt/python -c conda-forge "python=$(cat .python-version)" pip
+          echo /opt/python/bin >>"$GITHUB_PATH"
       # No JDK 25 is installed, so this also tests its download.
       - name: Test
         run: .ci/run ${TIER:+"$TIER"} "$STAGE"
@@ -138,6 +143,12 @@ jobs:
             25
             17
           cache: maven
+      - name: Install Maven 3.10, which the runner does not have
+        shell: bash
+        run: |
+          mkdir "$RUNNER_TEMP/maven"
+          curl -sSfL --retry 3 "$(awk '$1 == "maven" { print $NF }' dist/downloads.txt)" | tar -xz -C "$RUNNER_TEMP/maven" --strip-components=1
+          echo "$RUNNER_TEMP/maven/bin" >>"$GITHUB_PATH"
       - run: mvn -B -ntp verify
 
   downloads:
@@ -162,6 +173,9 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - name: Build the image, start each profile, import and search
         run: |
           python3 -m venv "$RUNNER_TEMP/venv"
@@ -178,7 +192,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           environment-name: chart
-          create-args: etcd kubernetes-client=1.34 kubernetes-helm kubernetes-server=1.34 pip pytest
+          create-args: etcd kubernetes-client=1.34 kubernetes-helm kubernetes-server=1.34 pip pytest python=3.15
       - name: Install and upgrade each profile
         run: |
           micromamba run -n chart pip install -e test/harness

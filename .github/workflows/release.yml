@@ -29,7 +29,7 @@ jobs:
         run: grep -m 1 '<version>' bom/pom.xml | grep -F ">${GITHUB_REF_NAME#v}<"
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version-file: .python-version
       - uses: actions/setup-java@v5
         with:
           distribution: temurin

@@ -20,7 +20,7 @@
       <dependency><groupId>com.google.http-client</groupId><artifactId>google-http-client</artifactId><version>${google.http.version}</version></dependency>
       <dependency><groupId>com.google.http-client</groupId><artifactId>google-http-client-gson</artifactId><version>${google.http.version}</version></dependency>
       <!-- The versions that gRPC gives the server, which take precedence at run time. -->
-      <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.7.2-android</version></dependency>
+      <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.8.0-android</version></dependency>
       <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>2.15.0</version></dependency>
     </dependencies>
   </dependencyManagement>

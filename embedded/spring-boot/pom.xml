@@ -13,7 +13,7 @@
   <name>Elanus Spring Boot starter</name>
   <description>Starts an embedded Elanus server with a Spring Boot application.</description>
   <properties>
-    <spring-ai.version>1.1.2</spring-ai.version>
+    <spring-ai.version>1.1.3</spring-ai.version>
   </properties>
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-embedded</artifactId></dependency>

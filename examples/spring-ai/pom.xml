@@ -27,7 +27,7 @@
     <dependency>
       <groupId>org.springframework.ai</groupId>
       <artifactId>spring-ai-starter-vector-store-milvus</artifactId>
-      <version>1.1.2</version>
+      <version>1.1.3</version>
     </dependency>
   </dependencies>
 

@@ -83,7 +83,7 @@ class Qdrant:
         config = api.EdgeConfig(api.EdgeVectorParams(base.shape[1], distance), quantization_config=quantization)
         self.shard = api.EdgeShard.create(self.directory, config)
         for ids, vectors in batches(base):
-            self.shard.update(api.UpdateOperation.upsert_points(list(map(api.Point, ids, vectors.tolist()))))
+            self.shard.update(api.UpdateOperation.upsert_points(list(map(api.Point, ids, vectors.tolist(), strict=True))))
         while self.shard.optimize():
             pass
 

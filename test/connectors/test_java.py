@@ -24,7 +24,7 @@ def classpath(guide, tmp_path_factory):
     template = Path(__file__).with_name("Connectors.java.template").read_text()
     source.write_text(re.sub(r"// example: (\S+)", lambda marker: guide.example(marker[1]), template))
     run("mvn", "-B", "-q", "-f", ROOT / "test/clients/java/pom.xml", f"-Dmdep.outputFile={libraries}",
-        "org.apache.maven.plugins:maven-dependency-plugin:3.9.0:build-classpath")
+        "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath")
     run("javac", "-proc:none", "-cp", libraries.read_text(), source)
     return f"{directory}{os.pathsep}{libraries.read_text()}"
 

@@ -33,7 +33,7 @@
     <plugins>
       <plugin>
         <!-- The example is a separate project; compile its source here for QuickstartIT. -->
-        <groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId><version>3.6.1</version>
+        <groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId><version>3.9.1</version>
         <executions>
           <execution>
             <id>examples</id>

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds and runs external projects that embed Elanus, with an empty local Maven repository: the Java example, the tests
-# in application/, the projects of the Java guide with Maven 3.8.7 and 3.9, and the Spring AI example and the tests in
+# in application/, the projects of the Java guide with Maven 3.8.7, 3.9 and 3.10, and the Spring AI example and the tests in
 # spring/ on Spring Boot 3.5 and 4.
 # Arguments are passed to the Elanus build: -Dmaven.main.skip -Dprotoc.skip reuses what is already packaged.
 # OUTSIDE_REPOSITORY names a Maven repository to use instead, which saves the downloads of repeated runs.
@@ -34,7 +34,7 @@ save_block() {
 provide_maven() {
   maven=mvn
   if [[ $(mvn -B --version 2>/dev/null) == *"Apache Maven $1"[!0-9]* ]]; then return; fi
-  (cd "$work" && outside org.apache.maven.plugins:maven-dependency-plugin:3.9.0:copy \
+  (cd "$work" && outside org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy \
     -Dartifact="org.apache.maven:apache-maven:$1:tar.gz:bin" -DoutputDirectory="$work") || fail "cannot download Maven $1"
   tar -xzf "$work/apache-maven-$1-bin.tar.gz" -C "$work"
   maven=$work/apache-maven-$1/bin/mvn
@@ -53,7 +53,7 @@ MODELS=$home/test/testkit/src/main/resources/io/elanus/testkit/models PARQUET=$h
   fail "the tests of the shaded artifacts failed"
 
 sources=src/main/java/io/elanus/examples/spring
-for version in 3.8.7 3.9.16; do
+for version in 3.8.7 3.9.16 3.10.3; do
   provide_maven "$version"
   app=$work/guide-junit-$version
   save_block "Use it in JUnit tests" xml "$app/pom.xml"
@@ -70,7 +70,7 @@ done
 
 mkdir -p "$work/spring/$sources"
 cp "$work/examples/spring-ai/$sources/WordCountModel.java" "$work/spring/$sources"
-for boot in 3.5.16 4.2.0; do
+for boot in 3.5.16 4.2.1; do
   build "$home/mvnw" -f "$work/spring" -Dboot.version="$boot" test && passed '[1-9][0-9]' && passed 1 ||
     fail "the tests of the starter failed on Spring Boot $boot"
 

@@ -46,7 +46,7 @@
         </executions>
       </plugin>
       <plugin>
-        <artifactId>maven-antrun-plugin</artifactId><version>3.1.0</version>
+        <artifactId>maven-antrun-plugin</artifactId><version>3.2.0</version>
         <executions>
           <execution>
             <id>rename-java-packages</id>
@@ -97,9 +97,9 @@
           <showWarnings>false</showWarnings>
         </configuration>
         <dependencies>
-          <!-- Maven 3.8 cannot load later versions of this adapter. -->
-          <dependency><groupId>org.codehaus.plexus</groupId><artifactId>plexus-compiler-eclipse</artifactId><version>2.13.0</version></dependency>
-          <dependency><groupId>org.eclipse.jdt</groupId><artifactId>ecj</artifactId><version>3.44.0</version></dependency>
+          <!-- Must have the version of the plexus-compiler-api that the plugin brings. -->
+          <dependency><groupId>org.codehaus.plexus</groupId><artifactId>plexus-compiler-eclipse</artifactId><version>2.17.0</version></dependency>
+          <dependency><groupId>org.eclipse.jdt</groupId><artifactId>ecj</artifactId><version>3.47.0</version></dependency>
         </dependencies>
       </plugin>
     </plugins>

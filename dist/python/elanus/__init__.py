@@ -3,7 +3,6 @@
     with elanus.Server("data") as server:
         client = pymilvus.MilvusClient(server.uri)
 """
-from __future__ import annotations
 
 import atexit
 import collections

@@ -17,15 +17,15 @@
     <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-milvus</artifactId><version>1.18.1-beta28</version></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-embedded</artifactId><version>0.1.0-SNAPSHOT</version></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-languages</artifactId><version>0.1.0-SNAPSHOT</version></dependency>
-    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-nop</artifactId><version>2.0.17</version></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-nop</artifactId><version>2.0.20</version></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><version>6.1.3</version><scope>test</scope></dependency>
   </dependencies>
 
   <build>
     <plugins>
-      <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.14.1</version></plugin>
+      <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version></plugin>
       <plugin>
-        <artifactId>maven-surefire-plugin</artifactId><version>3.5.4</version>
+        <artifactId>maven-surefire-plugin</artifactId><version>3.7.0</version>
         <configuration>
           <argLine>--add-modules jdk.incubator.vector -XX:TieredStopAtLevel=1</argLine>
           <!-- Each class has its own JVM, so that it sees the first start of a server. -->

@@ -19,15 +19,15 @@
 
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-spring-boot-starter</artifactId><version>0.1.0-SNAPSHOT</version></dependency>
-    <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-starter-vector-store-milvus</artifactId><version>1.1.2</version></dependency>
+    <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-starter-vector-store-milvus</artifactId><version>1.1.3</version></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
     <plugins>
-      <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.14.1</version></plugin>
+      <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version></plugin>
       <plugin>
-        <artifactId>maven-surefire-plugin</artifactId><version>3.5.4</version>
+        <artifactId>maven-surefire-plugin</artifactId><version>3.7.0</version>
         <configuration><argLine>-XX:TieredStopAtLevel=1 -Dlogging.level.root=warn -Dspring.main.banner-mode=off</argLine></configuration>
         <executions>
           <execution>

@@ -86,7 +86,7 @@ class LauncherTest {
     script(
         "tools/mvn",
         """
-        case "$*" in *--version) exec echo Apache Maven 3.9.0 ;; esac
+        case "$*" in *--version) exec echo Apache Maven 3.10.0 ;; esac
         echo "$@" >>builds; mkdir -p dist/target/elanus/lib; ! grep -rq broken engine
         """);
   }

@@ -58,7 +58,7 @@ class ToolchainTest {
       write(
           file, Files.readString(Path.of("..", file)).replace("jdk_version=25", "jdk_version=95"));
     }
-    installMaven("3.6.3", "");
+    installMaven("3.9.16", "");
     installJdk("site/jdk", "95.0.1");
     write("site/maven/bin/mvn", "#!/bin/sh\necho \"" + DOWNLOADED + "$JAVA_HOME: $*\"");
     site =
@@ -93,7 +93,7 @@ class ToolchainTest {
   void prefersInstalledToolsOfTheSupportedVersion(String directory) throws Exception {
     Path jdk = installJdk("home/" + directory, "95");
     environment.put("JAVA_HOME", installJdk("newer", "97").toString());
-    installMaven("3.8.7", "echo \"$JAVA_HOME\"");
+    installMaven("3.10.0", "echo \"$JAVA_HOME\"");
 
     assertThat(run("./mvnw")).isEqualTo(new Result(0, jdk + "\n"));
     assertThat(requests).isEmpty();
@@ -276,7 +276,7 @@ class ToolchainTest {
       throws Exception {
     String line = "Tests run: %d, Failures: 0, Errors: %d, Skipped: 0".formatted(tests, errors);
     installMaven(
-        "3.9.0",
+        "3.10.0",
         "echo '%1$s, Time elapsed: 1 s'; echo '%1$s'; exit %2$d".formatted(line, mavenStatus));
 
     Result result = run("bin/run-tests");
@@ -288,14 +288,14 @@ class ToolchainTest {
   @Test
   void terminatingTestCommandEndsMaven() throws Exception {
     installMaven(
-        "3.9.0", "echo 'Tests run: 1, Failures: 0, Errors: 0, Skipped: 0'; exec sleep 150");
+        "3.10.0", "echo 'Tests run: 1, Failures: 0, Errors: 0, Skipped: 0'; exec sleep 150");
     Process command = start("bin/run-tests");
     assertThat(command.inputReader(UTF_8).lines().anyMatch(line -> line.endsWith(" ok"))).isTrue();
 
     command.destroy();
 
     // A surviving Maven would hold the build lock for longer than this test's timeout.
-    installMaven("3.9.0", "");
+    installMaven("3.10.0", "");
     assertThat(start("bin/elanus", "locked-maven").waitFor()).isZero();
   }
 

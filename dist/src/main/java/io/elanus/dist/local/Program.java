@@ -14,7 +14,7 @@ import java.util.Optional;
 enum Program {
   ETCD("apt-get install etcd-server"),
   MINIO("micromamba install -c conda-forge minio-server"),
-  VERSITYGW("go install github.com/versity/versitygw/cmd/versitygw@v1.8.0"),
+  VERSITYGW("go install github.com/versity/versitygw/cmd/versitygw@v1.12.0"),
   MVN("apt-get install maven"),
   SETSID("apt-get install util-linux (a local cluster runs only on Linux)"),
   SETPRIV("apt-get install util-linux");

@@ -43,7 +43,7 @@ public final class S3Server implements AutoCloseable {
         ServerProcesses.findProgram(
             "ELANUS_VERSITYGW",
             "versitygw",
-            "go install github.com/versity/versitygw/cmd/versitygw@v1.8.0");
+            "go install github.com/versity/versitygw/cmd/versitygw@v1.12.0");
     return new ProcessBuilder(
         program,
         "--access",
