@@ -28,6 +28,9 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] args) {
+    // If Snappy cannot load its native library, it would print a stack trace and switch to a slower
+    // implementation, instead of failing with the advice that all native libraries get.
+    System.getProperties().putIfAbsent("org.xerial.snappy.purejava", "false");
     if (args.length > 0 && ServerKind.of(args[0]).isPresent()) {
       Logging.makeStderrAsynchronous();
     }
