@@ -59,7 +59,8 @@ public final class AccessMigration {
   ///
   /// @param databases the migrated databases; exactly one unless `isWholeServer`
   /// @param collections the only collections that were asked for, or none for all
-  /// @param results an object with `database`, `collection` and `verified` for each collection
+  /// @param results an object with `"database"`, `"collection"` and `"verified"` for each
+  ///   collection
   public AccessReport run(
       List<String> databases,
       boolean isWholeServer,

@@ -11,8 +11,8 @@ import java.util.Arrays;
 import java.util.Map;
 
 /// The settings for local models and remote providers. Provider keys follow Milvus's configuration:
-/// each provider has `enable`, `url` and `credential`, which names an entry under `credential.*`.
-/// Azure also has `resource_name`.
+/// each provider has `.enable`, `.url` and `.credential`, which names an entry under
+/// `credential.*`. Azure also has `.resource_name`.
 public record ModelConfig(
     @Key(
             value = "credential.*",

@@ -127,7 +127,7 @@ public final class RestSchemas {
         JsonMembers.getProperties(node, "params"));
   }
 
-  /// Returns an entry of `functions` in a collection description.
+  /// Returns an entry of `"functions"` in a collection description.
   public static ObjectNode toJson(FunctionSchema function) {
     ObjectNode out = NODES.objectNode();
     out.put("name", function.name());
@@ -193,8 +193,8 @@ public final class RestSchemas {
     throw DbException.invalid("convert defaultValue fail", type.wireName(), node);
   }
 
-  /// Returns an entry of `fields` in a collection description. Timestamp defaults are formatted in
-  /// `zone`.
+  /// Returns an entry of `"fields"` in a collection description. Timestamp defaults are formatted
+  /// in `zone`.
   public static ObjectNode toJson(FieldSchema field, ZoneId zone) {
     ObjectNode out = NODES.objectNode();
     out.put("name", field.name());

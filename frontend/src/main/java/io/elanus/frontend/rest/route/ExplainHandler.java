@@ -38,8 +38,8 @@ record ExplainHandler(Clock clock, RouteHandler read) implements RouteHandler {
     return node;
   }
 
-  /// Renders a span with its attributes (`facts`) and children (`steps`). `us` is its duration in
-  /// microseconds.
+  /// Renders a span with its attributes (`"facts"`) and children (`"steps"`). `"us"` is its
+  /// duration in microseconds.
   private static ObjectNode toJson(RecordedSpan.Step step) {
     ObjectNode node = NODES.objectNode();
     node.put("step", step.name());

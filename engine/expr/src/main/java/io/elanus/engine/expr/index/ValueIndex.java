@@ -79,7 +79,7 @@ public final class ValueIndex {
     return truncated;
   }
 
-  /// Returns the byte offset in `keys` of the key with the given ordinal.
+  /// Returns the byte offset in [#keys] of the key with the given ordinal.
   private long startOf(int key) {
     return widthBytes > 0 ? (long) key * widthBytes : key == 0 ? 0 : intAt(ends, key - 1);
   }
