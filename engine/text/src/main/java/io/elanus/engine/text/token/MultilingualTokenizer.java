@@ -19,6 +19,9 @@ public final class MultilingualTokenizer implements Tokenizer {
   /// Longer words are truncated, because normalization is quadratic in the number of marks.
   private static final int MAX_WORD_CHARS = 255;
 
+  /// After so few characters, as in `km²`, a superscript is an exponent and belongs to the word.
+  private static final int MAX_UNIT_CHARS = 2;
+
   private enum Kind {
     SEPARATOR,
     WORD,
@@ -113,17 +116,30 @@ public final class MultilingualTokenizer implements Tokenizer {
       };
     }
     // Circled numbers start the items of a list, without a space.
-    boolean isBullet = (c >= '①' && c <= '⒛') || (c >= '❶' && c <= '➓');
+    boolean isBullet = c >= '①' && c <= '㊿' && Character.getType(c) == Character.OTHER_NUMBER;
     return (CharTokenizer.isLetterOrDigit(c) && !isBullet) ? Kind.WORD : Kind.SEPARATOR;
   }
 
   private static int endOfRun(String text, int start, int maxChars) {
     Kind kind = kindAt(text, start);
     int end = start;
-    while (end - start < maxChars && kindAt(text, end) == kind) {
+    while (end - start < maxChars
+        && kindAt(text, end) == kind
+        && !bordersFootnoteMark(text, start, end)) {
       end = endOfCharacter(text, end);
     }
     return end;
+  }
+
+  /// Whether superscript digits before or after the word at `start` end or begin at `offset`.
+  private static boolean bordersFootnoteMark(String text, int start, int offset) {
+    return isSuperscript(text.charAt(start))
+        ? !isSuperscript(text.charAt(offset))
+        : (offset - start > MAX_UNIT_CHARS && isSuperscript(text.charAt(offset)));
+  }
+
+  private static boolean isSuperscript(char c) {
+    return c == '¹' || c == '²' || c == '³' || c == '⁰' || (c >= '⁴' && c <= '⁹');
   }
 
   private static int endOfCharacter(String text, int start) {

@@ -43,6 +43,8 @@ class MultilingualAnalyzerTest {
     "これはPythonの本です, はPythonの, れ",
     "'한국어\n책을 읽다', 책, 을",
     "①安装Python②Redis, python redis, python2",
+    "㉑Redis ⓪Kafka ㈠Nginx, redis kafka nginx, 21redis",
+    "Einstein¹² ³Bohr 5 km², einstein bohr km2, km",
     "ශ්\u200dරී ලංකා, ශ්රී, රී",
     "绿茶, 茶, 红茶",
     "这个月份的设备清单 redis, Redis, 数据库备份",
