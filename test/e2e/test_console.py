@@ -59,6 +59,14 @@ def page(browser):
     assert problems == []
 
 
+@contextlib.contextmanager
+def standalone_for(page, *arguments, **options):
+    """Starts a server, and leaves its page before it stops, because the browser would log the failure of the next poll."""
+    with standalone(*arguments, **options) as server:
+        yield server
+        page.goto("about:blank")
+
+
 def screenshot(page, name):
     """Checks that the page is no wider than the screen of a laptop or a phone."""
     original = page.viewport_size
@@ -344,7 +352,7 @@ def test_login_and_grants(page, site):
 
 
 def test_an_administrator_is_warned_of_the_public_password(page, tmp_path):
-    with standalone(tmp_path, token="root:Milvus") as server:
+    with standalone_for(page, tmp_path, token="root:Milvus") as server:
         visit(page, server)
         expect(page.get_by_role("note")).to_contain_text("default password")
         screenshot(page, "public-password")
@@ -450,7 +458,7 @@ def run_code(page, java_with_sdk, tmp_path):
 
 @pytest.mark.parametrize("token", ["", "root:Milvus"], ids=["open", "authenticated"])
 def test_from_an_empty_server_to_a_search_its_map_and_its_code(page, run_code, tmp_path, token):
-    with standalone(tmp_path, token=token) as server:
+    with standalone_for(page, tmp_path, token=token) as server:
         page.goto(re.search(r"Next: open the console at (\S+)", server.output())[1])
         if token:
             sign_in(page, token)
@@ -475,7 +483,6 @@ def test_from_an_empty_server_to_a_search_its_map_and_its_code(page, run_code, t
         go(page, "Collections")
         expect(row(page, SAMPLE)).to_contain_text(re.compile(r"955\s*[\d.]+ MB"))
         assert page.get_by_role("button", name="Load the sample").count() == 0
-        page.goto("about:blank")
 
 
 class Hub(http.server.BaseHTTPRequestHandler):
@@ -582,7 +589,7 @@ def expect_no_download_without_the_admin_role(page, server):
 def test_own_questions_and_own_rows_are_searched_by_meaning(page, tmp_path, token):
     port, titles = free_port(), page.locator(".hits .title")
     environment = os.environ | {"XDG_CACHE_HOME": str(tmp_path / "cache")}
-    with standalone(tmp_path, f"elanus.model.hub=http://127.0.0.1:{port}", token=token, environment=environment) as server:
+    with standalone_for(page, tmp_path, f"elanus.model.hub=http://127.0.0.1:{port}", token=token, environment=environment) as server:
         visit(page, server)
         press(page, "Create collection")
         expect(submit(page, "Create", collectionName="early").get_by_role("alert")).to_contain_text("must be installed first")
@@ -644,7 +651,6 @@ def test_own_questions_and_own_rows_are_searched_by_meaning(page, tmp_path, toke
             search(page, question)
             expect(page.locator(".hits li").first).to_contain_text(answer)
         screenshot(page, "file-search")
-        page.goto("about:blank")
 
 
 def test_the_sample_names_the_missing_extra(page, tmp_path):
@@ -653,7 +659,7 @@ def test_the_sample_names_the_missing_extra(page, tmp_path):
     subprocess.run([ELANUS, "version"], check=True, capture_output=True)  # Builds a checkout.
     shutil.copytree(libraries, tmp_path / "lib", ignore=shutil.ignore_patterns("onnxruntime*"), copy_function=os.symlink)
     (tmp_path / "bin").mkdir()
-    with standalone(tmp_path / "server", launcher=shutil.copy(ELANUS, tmp_path / "bin")) as server:
+    with standalone_for(page, tmp_path / "server", launcher=shutil.copy(ELANUS, tmp_path / "bin")) as server:
         visit(page, server)
         press(page, "Load the sample")
         offer = page.get_by_role("region", name="Model")
@@ -662,7 +668,6 @@ def test_the_sample_names_the_missing_extra(page, tmp_path):
         search(page, "aircraft")
         expect(page.locator(".hits mark").first).to_have_text("aircraft")
         screenshot(page, "model-extra")
-        page.goto("about:blank")
 
 
 @pytest.fixture
@@ -806,7 +811,7 @@ def test_the_map_plots_every_dense_type_and_degenerate_rows(page, cinema, kind, 
 
 def test_the_map_of_a_large_collection_reads_a_bounded_sample(page, tmp_path):
     count, rng, sizes = 1_000_000 if LONG else 20_000, random.Random(1), []
-    with standalone(tmp_path) as server:
+    with standalone_for(page, tmp_path) as server:
         server.rest("collections/create", collectionName="large", dimension=4, metricType="L2")
         for first in range(0, count, 20_000):
             server.rest("entities/insert", collectionName="large", data=[
@@ -820,7 +825,6 @@ def test_the_map_of_a_large_collection_reads_a_bounded_sample(page, tmp_path):
         expect(page.locator(".legend span")).to_have_text(["0", "1", "2", "3", "hits"])
         screenshot(page, "large")
         assert 0 < sum(sizes) < 200_000
-        page.goto("about:blank")
 
 
 def test_forms_create_a_collection_and_change_its_rows(page, site):
@@ -910,7 +914,7 @@ def test_forms_neither_confuse_rows_with_one_key_nor_change_line_breaks(page, si
 
 
 def test_the_map_stops_reading_long_values_and_ignores_objects(page, tmp_path):
-    with standalone(tmp_path) as server:
+    with standalone_for(page, tmp_path) as server:
         server.rest("collections/create", collectionName="long", dimension=2)
         # The map inspects every 10th row.
         server.rest("entities/insert", collectionName="long", data=[
@@ -920,7 +924,6 @@ def test_the_map_stops_reading_long_values_and_ignores_objects(page, tmp_path):
         expect(page.get_by_role("alert")).to_contain_text("too long to color")
         page.get_by_label("Color by").select_option("(none)")
         expect_map(page, "400 points, 0 of them hits")
-        page.goto("about:blank")
 
 
 @pytest.mark.parametrize(("kind", "metric", "vector", "mode", "query"), [
@@ -1043,7 +1046,7 @@ def test_hybrid_search_ranks_like_the_command(page, cinema, run_code, limit, con
 
 def test_documents_with_the_default_model_rank_like_the_command(page, run_code, tmp_path):
     shutil.copytree(MODELS / "embedder", tmp_path / "models" / "Xenova/all-MiniLM-L6-v2")
-    with standalone(tmp_path / "server", f"elanus.model.folder={tmp_path / 'models'}") as server:
+    with standalone_for(page, tmp_path / "server", f"elanus.model.folder={tmp_path / 'models'}") as server:
         server.run("import", ROOT / "CONTRIBUTING.md", "--collection", "manual")
         visit(page, server, "search?name=manual")
         for query in "commit", "How do I run the tests?":
@@ -1053,7 +1056,6 @@ def test_documents_with_the_default_model_rank_like_the_command(page, run_code, 
             expect(page.locator(".hits dt:text-is('line') + dd")).to_have_text([str(hit["fields"]["line"]) for hit in expected])
         expect(page.locator(".hits .text").first).not_to_contain_text(expected[0]["fields"]["heading"])
         run_code(server)
-        page.goto("about:blank")
 
 
 def test_an_excerpt_shows_stemmed_matches_after_multibyte_text(page, cinema):
