@@ -7,10 +7,13 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import javax.xml.parsers.SAXParser;
+import org.apache.pdfbox.Loader;
+import org.apache.pdfbox.pdmodel.PDDocument;
 import org.apache.tika.exception.TikaException;
 import org.apache.tika.extractor.DocumentSelector;
 import org.apache.tika.io.TikaInputStream;
@@ -109,11 +112,14 @@ public final class DocumentWorker {
       parser.parse(content, new BodyContentHandler(text), metadata, context);
     }
     if (type.get().equals("application/pdf")) {
-      Margins.mark(text.pages());
-      PdfOutline.addHeadings(file, text.pages());
+      try (PDDocument document = Loader.loadPDF(file.toFile())) {
+        SidewaysText.restore(document, text.pages());
+        Margins.mark(text.pages());
+        PdfOutline.addHeadings(document, text.pages());
+      }
       BrokenWords.join(text.pages());
     } else if (type.get().matches(".*(powerpoint|presentationml).*")) {
-      Slides.arrange(file, text.pages());
+      Slides.addTitles(file, text.pages());
     }
     return text.finish();
   }
@@ -121,11 +127,15 @@ public final class DocumentWorker {
   /// Makes the parser of `file` report what its events omit by default.
   private static void exposeStructure(Path file, ParseContext context, ExtractedText text) {
     if (file.toString().matches("(?is).*\\.do[ct][xm]")) {
-      context.set(SAXParser.class, new FilteringParser(new WordHeadings(text)::newFilter));
+      context.set(
+          SAXParser.class,
+          new FilteringParser(WordHeadings.HIDDEN, new WordHeadings(text)::newFilter));
     } else if (file.toString().matches("(?is).*\\.o[dt]t")) {
-      context.set(SAXParser.class, new FilteringParser(() -> new OpenDocumentAsides(text)));
+      context.set(
+          SAXParser.class,
+          new FilteringParser(OpenDocumentAsides.HIDDEN, () -> new OpenDocumentAsides(text)));
     } else if (file.toString().matches("(?is).*\\.xl[st][xm]")) {
-      context.set(SAXParser.class, new FilteringParser(() -> new MissingRows(text)));
+      context.set(SAXParser.class, new FilteringParser(Set.of(), () -> new MissingRows(text)));
     } else if (file.toString().matches("(?is).*\\.xl[st]")) {
       // This format has at most 65,536 rows, so each missing one can be written.
       OfficeParserConfig config = new OfficeParserConfig();

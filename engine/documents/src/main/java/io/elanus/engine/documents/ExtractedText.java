@@ -60,6 +60,14 @@ final class ExtractedText extends DefaultHandler {
     this.isWorkbook = isWorkbook;
   }
 
+  /// Returns the lines of a plain text, normalized like those from Tika.
+  static List<Line> linesOf(String plain) {
+    ExtractedText text = new ExtractedText(() -> false);
+    text.startPage();
+    text.append(plain);
+    return text.pages().getFirst();
+  }
+
   static void checkLength(long chars) {
     if (chars > MAX_CHARS) {
       throw new IllegalStateException("it has more than " + MAX_CHARS + " characters");

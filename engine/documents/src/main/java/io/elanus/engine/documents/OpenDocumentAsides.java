@@ -5,29 +5,33 @@ import org.xml.sax.Attributes;
 import org.xml.sax.SAXException;
 import org.xml.sax.helpers.XMLFilterImpl;
 
-/// Marks the notes, comments and text boxes of an `.odt` file. It also hides deleted text and the
-/// numbers of notes, which Tika would take for a part of the surrounding text.
+/// Marks the notes, comments, text boxes, shapes and alternative texts of an `.odt` file.
 ///
 /// Not thread-safe.
 final class OpenDocumentAsides extends XMLFilterImpl {
-  private static final Set<String> ASIDES = Set.of("note", "annotation", "text-box");
-  private static final Set<String> HIDDEN = Set.of("tracked-changes", "note-citation");
+  /// Tika would take deleted text and the numbers of notes for a part of the surrounding text.
+  static final Set<String> HIDDEN = Set.of("tracked-changes", "note-citation");
+
+  private static final Set<String> ASIDES =
+      Set.of("note", "annotation", "text-box", "custom-shape");
+
+  /// The namespace of the title and the description of an image or a shape.
+  private static final String SVG = "urn:oasis:names:tc:opendocument:xmlns:svg-compatible:1.0";
 
   private final ExtractedText text;
-  private int hiddenDepth;
 
   OpenDocumentAsides(ExtractedText text) {
     this.text = text;
   }
 
+  private static boolean isAside(String uri, String name) {
+    return uri.equals(SVG) ? name.matches("title|desc") : ASIDES.contains(name);
+  }
+
   @Override
   public void startElement(String uri, String name, String qualifiedName, Attributes attributes)
       throws SAXException {
-    if (hiddenDepth > 0 || HIDDEN.contains(name)) {
-      hiddenDepth++;
-      return;
-    }
-    if (ASIDES.contains(name)) {
+    if (isAside(uri, name)) {
       text.startAside();
     }
     super.startElement(uri, name, qualifiedName, attributes);
@@ -35,20 +39,9 @@ final class OpenDocumentAsides extends XMLFilterImpl {
 
   @Override
   public void endElement(String uri, String name, String qualifiedName) throws SAXException {
-    if (hiddenDepth > 0) {
-      hiddenDepth--;
-      return;
-    }
     super.endElement(uri, name, qualifiedName);
-    if (ASIDES.contains(name)) {
+    if (isAside(uri, name)) {
       text.endAside();
-    }
-  }
-
-  @Override
-  public void characters(char[] characters, int start, int length) throws SAXException {
-    if (hiddenDepth == 0) {
-      super.characters(characters, start, length);
     }
   }
 }

@@ -2,7 +2,6 @@ package io.elanus.engine.documents;
 
 import java.awt.geom.Rectangle2D;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -11,7 +10,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.apache.pdfbox.Loader;
 import org.apache.pdfbox.cos.COSDictionary;
 import org.apache.pdfbox.pdmodel.PDDocument;
 import org.apache.pdfbox.pdmodel.PDPage;
@@ -66,20 +64,17 @@ final class PdfOutline {
   }
 
   /// Leaves `pages` as they are if they have no text, or at least as many headings from tags.
-  static void addHeadings(Path file, List<List<Line>> pages) throws IOException {
+  static void addHeadings(PDDocument document, List<List<Line>> pages) throws IOException {
     List<Line> lines = pages.stream().flatMap(List::stream).toList();
     long tagged = lines.stream().filter(line -> line.kind > Line.TEXT).count();
-    try (PDDocument document = Loader.loadPDF(file.toFile())) {
-      PdfOutline outline = new PdfOutline(document);
-      document
-          .getPages()
-          .forEach(
-              page -> outline.pageIndexes.put(page.getCOSObject(), outline.pageIndexes.size()));
-      outline.collect(document.getDocumentCatalog().getDocumentOutline(), /* level= */ 1);
-      if (outline.bookmarks.size() > tagged
-          && lines.stream().anyMatch(line -> !line.text.isEmpty())) {
-        outline.place(pages);
-      }
+    PdfOutline outline = new PdfOutline(document);
+    document
+        .getPages()
+        .forEach(page -> outline.pageIndexes.put(page.getCOSObject(), outline.pageIndexes.size()));
+    outline.collect(document.getDocumentCatalog().getDocumentOutline(), /* level= */ 1);
+    if (outline.bookmarks.size() > tagged
+        && lines.stream().anyMatch(line -> !line.text.isEmpty())) {
+      outline.place(pages);
     }
   }
 

@@ -3,11 +3,10 @@ package io.elanus.engine.documents;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.LinkedHashMap;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.apache.poi.hslf.usermodel.HSLFSlide;
 import org.apache.poi.hslf.usermodel.HSLFSlideShow;
@@ -25,20 +24,19 @@ import org.w3c.dom.Element;
 import org.w3c.dom.NodeList;
 import org.xml.sax.SAXException;
 
-/// Adds what Tika does not tell about the slides of a PowerPoint file: their titles, and in a
-/// `.pptx` file their order.
+/// Marks the titles of the slides of a PowerPoint file, which Tika does not tell from other text.
 final class Slides {
   private static final String RELATIONSHIPS =
       "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
 
   private Slides() {}
 
-  static void arrange(Path file, List<List<Line>> slides) {
+  static void addTitles(Path file, List<List<Line>> slides) {
     try {
       if (FileMagic.valueOf(file.toFile()) == FileMagic.OLE2) {
-        arrangePpt(file, slides);
+        addTitlesOfPpt(file, slides);
       } else {
-        arrangePptx(file, slides);
+        addTitlesOfPptx(file, slides);
       }
     } catch (IOException | InvalidFormatException | SAXException | RuntimeException e) {
       // Tika recovers the text of a damaged file, which is worth more than its titles.
@@ -60,7 +58,7 @@ final class Slides {
     slide.addFirst(new Line(1, title));
   }
 
-  private static void arrangePpt(Path file, List<List<Line>> slides) throws IOException {
+  private static void addTitlesOfPpt(Path file, List<List<Line>> slides) throws IOException {
     try (POIFSFileSystem container = new POIFSFileSystem(file.toFile(), /* readOnly= */ true);
         HSLFSlideShow show = new HSLFSlideShow(container)) {
       for (int i = 0; i < slides.size(); i++) {
@@ -70,28 +68,25 @@ final class Slides {
     }
   }
 
-  /// Tika returns the slides in the order of their relationships, which is not that of the show.
-  private static void arrangePptx(Path file, List<List<Line>> slides)
+  /// Tika returns the slides of the show in their order, and then those that it does not list.
+  private static void addTitlesOfPptx(Path file, List<List<Line>> slides)
       throws IOException, InvalidFormatException, SAXException {
     try (OPCPackage archive = OPCPackage.open(file.toFile(), PackageAccess.READ)) {
       PackagePart show =
           archive.getPartsByRelationshipType(PackageRelationshipTypes.CORE_DOCUMENT).getFirst();
-      PackageRelationshipCollection links = show.getRelationshipsByType(RELATIONSHIPS + "/slide");
-      Map<String, List<Line>> byId = new LinkedHashMap<>();
-      for (int i = 0; i < links.size(); i++) {
-        PackageRelationship link = links.getRelationship(i);
-        setTitle(slides.get(i), titleOf(rootOf(show.getRelatedPart(link))));
-        byId.put(link.getId(), slides.get(i));
-      }
-      List<List<Line>> ordered = new ArrayList<>();
+      Set<String> ids = new LinkedHashSet<>();
       for (Element entry : descendants(rootOf(show), "sldId")) {
-        List<Line> slide = byId.remove(entry.getAttributeNS(RELATIONSHIPS, "id"));
-        if (slide != null) {
-          ordered.add(slide);
+        ids.add(entry.getAttributeNS(RELATIONSHIPS, "id"));
+      }
+      PackageRelationshipCollection links = show.getRelationshipsByType(RELATIONSHIPS + "/slide");
+      links.forEach(link -> ids.add(link.getId()));
+      Iterator<List<Line>> next = slides.iterator();
+      for (String id : ids) {
+        PackageRelationship link = links.getRelationshipByID(id);
+        if (link != null) {
+          setTitle(next.next(), titleOf(rootOf(show.getRelatedPart(link))));
         }
       }
-      ordered.addAll(byId.values());
-      Collections.copy(slides, ordered);
     }
   }
 

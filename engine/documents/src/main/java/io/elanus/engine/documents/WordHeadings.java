@@ -3,6 +3,7 @@ package io.elanus.engine.documents;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.xml.sax.Attributes;
@@ -16,6 +17,9 @@ import org.xml.sax.helpers.XMLFilterImpl;
 ///
 /// Not thread-safe.
 final class WordHeadings {
+  /// Tika omits the text that was deleted or moved away, but not its footnotes and text boxes.
+  static final Set<String> HIDDEN = Set.of("del", "moveFrom");
+
   /// Styles can be based on each other in a cycle.
   private static final int MAX_BASE_STYLES = 32;
 

@@ -140,6 +140,26 @@ final class DocumentWorkerTest {
   }
 
   @Test
+  void deletedTextBoxOfADocxFileIsOmitted() throws Exception {
+    String box =
+        "<w:r><w:pict><w:txbxContent><w:p><w:r><w:t>Box</w:t></w:r></w:p></w:txbxContent></w:pict></w:r>";
+    String body = "<w:p><w:del>" + box + "</w:del><w:r><w:t>Kites</w:t></w:r></w:p>";
+
+    assertThat(linesOf(docxOf("", body))).containsExactly("Kites");
+  }
+
+  @Test
+  void shapesAndAlternativeTextsOfAnOdtFileAreNotAPartOfAHeading() throws Exception {
+    String image =
+        "<d:frame><desc xmlns='urn:oasis:names:tc:opendocument:xmlns:svg-compatible:1.0'>Photo</desc></d:frame>";
+    String shape = "<d:custom-shape><x:p>New</x:p></d:custom-shape>";
+    String body = "<text><x:h x:outline-level='1'>Red" + image + " kites" + shape + "</x:h></text>";
+
+    assertThat(linesOf(openDocument("a.odt", body)))
+        .containsExactly("@1@Red kites", "Photo", "New");
+  }
+
+  @Test
   void footnotesFollowTheirLine() {
     ExtractedText text = new ExtractedText(() -> false);
     AttributesImpl footnote = new AttributesImpl();
