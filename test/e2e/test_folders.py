@@ -97,6 +97,15 @@ def test_hyphenated_words_and_the_headers_of_sheets_are_found(server, tmp_path):
     assert passages(server, "layout", "b.xlsx")[-1][2].startswith("| Part | Price |\n| pipe")
 
 
+def test_sideways_text_of_a_pdf_keeps_its_words(server, tmp_path):
+    cells = "7\n12\na\nin"
+    sideways = "%0 1 -1 0 300 100 Tm\nWarehouse in Leeds\nQuarterly stock\n%1 0 0 1 50 50 Tm"
+    write(tmp_path, {"a.pdf": pdf(f"{cells}\nUpright\n{sideways}\nEnd")})
+    sync(server, tmp_path, "sideways")
+    [(_, _, text)] = passages(server, "sideways", "a.pdf")
+    assert text.split() == f"{cells} Upright Warehouse in Leeds Quarterly stock End".split()
+
+
 def test_an_excerpt_joins_sentences_and_keeps_code(server, tmp_path):
     long = "very " * 25
     write(tmp_path, {"a.markdown": f"<!-- note -->\n<!-- a --> Okapis <!-- b -->\n\nare {long}\nshy.",
@@ -120,6 +129,11 @@ def test_the_files_are_those_that_git_does_not_ignore(server, tmp_path):
     assert paths(server, "tree") == set(listed) - {"sub/.gitignore"} and len(listed) == 7
     sync(server, docs, "tree", "--include", "*.log", "--include", "x/", "--exclude", "sub", "--no-ignore")
     assert paths(server, "tree") == {"a.log", "keep.log", "out/keep.log", "x/y/secret"}
+
+    write(docs, {".gitignore": "[unclosed"})
+    sync(server, docs, "unclosed")
+    rejected = server.run("import", docs, "--collection", "unclosed", "--sync", "--exclude", "[unclosed", status=1)
+    assert "'[unclosed' is not a valid pattern" in rejected.stderr
 
     write(docs, {f"{i}.csv": "category,n\n" + "a,1\n" * 50 for i in range(9)})
     sync(server, docs, "tree", "--reselect")

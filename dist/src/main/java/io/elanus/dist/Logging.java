@@ -149,6 +149,8 @@ final class Logging {
     // arrives as an exception.
     context.getLogger("com.azure").setLevel(Level.OFF);
     context.getLogger("com.microsoft.aad").setLevel(Level.OFF);
+    // It logs a stack trace for an invalid line of a .gitignore file, which Git ignores silently.
+    context.getLogger("org.eclipse.jgit.ignore").setLevel(Level.OFF);
     context.addTurboFilter(new WarmupFilter());
     ConsoleAppender<ILoggingEvent> console = new ConsoleAppender<>();
     console.setContext(context);

@@ -49,7 +49,7 @@ final class FileWalker {
 
   private boolean ignoresCase;
 
-  private FileWalker(Path root, Selection selection, SkippedFiles skipped) {
+  private FileWalker(Path root, Selection selection, SkippedFiles skipped) throws IOException {
     this.selection = selection;
     this.skipped = skipped;
     this.includes = rulesOf(root, selection.includes());
@@ -68,15 +68,17 @@ final class FileWalker {
         .toList();
   }
 
-  private static Rules rulesOf(Path root, List<String> patterns) {
-    return new Rules(
-        root,
-        new IgnoreNode(
-            patterns.stream()
-                .map(each -> new FastIgnoreRule(each.replaceFirst("^\\./", "/")))
-                .toList()),
-        /* ignoresCase= */ false,
-        /* outer= */ null);
+  private static Rules rulesOf(Path root, List<String> patterns) throws IOException {
+    List<FastIgnoreRule> rules = new ArrayList<>();
+    for (String pattern : patterns) {
+      FastIgnoreRule rule = new FastIgnoreRule(pattern.replaceFirst("^\\./", "/"));
+      if (rule.isEmpty() && pattern.matches("#.*|.*\\[.*")) {
+        throw new IOException(
+            "'" + pattern + "' is not a valid pattern; escape a literal [ or a leading # with \\");
+      }
+      rules.add(rule);
+    }
+    return new Rules(root, new IgnoreNode(rules), /* ignoresCase= */ false, /* outer= */ null);
   }
 
   /// Returns the rules of the directories above `directory`, up to the root of its repository.

@@ -1,6 +1,7 @@
 package io.elanus.cli.source;
 
 import java.lang.Character.UnicodeScript;
+import java.text.Normalizer;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -71,7 +72,9 @@ final class LanguageProfile {
   }
 
   void add(String text) {
-    String probe = text.substring(0, Math.min(text.length(), PROBE_CHARS));
+    String probe =
+        Normalizer.normalize(
+            text.substring(0, Math.min(text.length(), PROBE_CHARS)), Normalizer.Form.NFC);
     int foreign = (countOtherLetters(probe) + 1) / WORD_LETTERS;
     int all = foreign;
     int english = 0;

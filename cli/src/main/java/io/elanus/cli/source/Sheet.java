@@ -116,14 +116,28 @@ final class Sheet {
     boolean isHeader =
         last > first
             && last - first <= MAX_PROPERTY_ROWS
+            && !startsWideTable(first)
             && (precedesEmptyRow(last - 1)
-                || sample.get(last - 1).cells.getFirst().endsWith(":")
+                || isLabeled(sample.get(last - 1).cells)
                 || (last == first + 1 && cells.size() == 2 && hasNumber(first)))
             && 2 * last < sample.size()
             && cells.size() == sample.getLast().cells.size()
             && !cells.getFirst().isEmpty()
             && !NO_VALUE.matcher(cells.getLast()).matches();
     return isHeader ? last : first;
+  }
+
+  /// Whether names are directly above a row with numbers that is too wide for a property.
+  private boolean startsWideTable(int index) {
+    return !hasNumber(index)
+        && hasNumber(index + 1)
+        && sample.get(index + 1).width() > 2
+        && !isLabeled(sample.get(index).cells);
+  }
+
+  /// Whether a value follows a label with a colon. A header has a colon after every name, or none.
+  private static boolean isLabeled(List<String> cells) {
+    return cells.getFirst().endsWith(":") && (cells.size() <= 2 || !cells.get(1).endsWith(":"));
   }
 
   private boolean precedesEmptyRow(int index) {

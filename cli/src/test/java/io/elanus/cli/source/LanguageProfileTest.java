@@ -55,6 +55,7 @@ class LanguageProfileTest {
         "Sunucu her gece yeniden başlatılır.",
         "Máy chủ khởi động lại mỗi đêm.",
         "Nồi Cơm Điện Tử Cao Cấp",
+        "No\u0302\u0300i Co\u031bm Đie\u0323\u0302n Tu\u031b\u0309",
         "Server dimulai ulang dengan skrip ini.",
         "Перезапустите nginx",
         "يعاد تشغيل الخادم",

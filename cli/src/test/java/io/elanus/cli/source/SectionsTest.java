@@ -164,6 +164,17 @@ final class SectionsTest {
   }
 
   @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "Bird\tSpan\tMass\nWren\t1\t2\n\nOwls\tsee below\tvaries",
+        "Bird:\tSpan:\tMass:\nOwl\twide\tvaries"
+      })
+  void aDataRowWithoutNumbersIsNotTheHeader(String top) {
+    assertThat(sheet(top + "\n" + "Kite\t1\t2\n".repeat(200)).getLast())
+        .startsWith("Birds\n| Bird");
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"Bird\t\tFood", "Bird\tHome", "Author\tAnn\nBird\tHome\tFood"})
   void aHeaderAboveTextMayLackAName(String top) {
     assertThat(sheet(top + "\n" + "Red kite\tWales\tMice\n".repeat(200)).getLast())
