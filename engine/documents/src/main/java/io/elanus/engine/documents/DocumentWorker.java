@@ -5,17 +5,19 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import javax.xml.parsers.SAXParser;
 import org.apache.pdfbox.Loader;
 import org.apache.pdfbox.pdmodel.PDDocument;
 import org.apache.tika.exception.TikaException;
-import org.apache.tika.extractor.DocumentSelector;
+import org.apache.tika.extractor.EmbeddedDocumentExtractor;
 import org.apache.tika.io.TikaInputStream;
 import org.apache.tika.metadata.Metadata;
 import org.apache.tika.metadata.TikaCoreProperties;
@@ -43,6 +45,10 @@ import org.xml.sax.SAXException;
 public final class DocumentWorker {
   /// The status of `timeout(1)`.
   private static final int TIMED_OUT = 124;
+
+  /// A field or a format in the page header or footer of a sheet, such as `&P` for the page number.
+  private static final Pattern PRINT_CODE =
+      Pattern.compile("&(?:\"[^\"]*\"|\\d+|K\\p{XDigit}{6}|[A-Z&])");
 
   private DocumentWorker() {}
 
@@ -98,9 +104,8 @@ public final class DocumentWorker {
     Metadata metadata = new Metadata();
     metadata.set(TikaCoreProperties.RESOURCE_NAME_KEY, String.valueOf(file.getFileName()));
     ParseContext context = new ParseContext();
-    // Skips images and attachments.
     context.set(Parser.class, EmptyParser.INSTANCE);
-    context.set(DocumentSelector.class, _ -> false);
+    context.set(EmbeddedDocumentExtractor.class, new InsertedDocuments());
     Supplier<String> type = () -> String.valueOf(metadata.get("Content-Type"));
     ExtractedText text = new ExtractedText(() -> type.get().matches(".*(excel|spreadsheet).*"));
     if (OpenDocumentPages.canRead(file)) {
@@ -108,7 +113,7 @@ public final class DocumentWorker {
       return text.finish();
     }
     exposeStructure(file, context, text);
-    try (TikaInputStream content = TikaInputStream.get(file)) {
+    try (TikaInputStream content = open(file)) {
       parser.parse(content, new BodyContentHandler(text), metadata, context);
     }
     if (type.get().equals("application/pdf")) {
@@ -120,8 +125,26 @@ public final class DocumentWorker {
       BrokenWords.join(text.pages());
     } else if (type.get().matches(".*(powerpoint|presentationml).*")) {
       Slides.addTitles(file, text.pages());
+    } else if (type.get().equals("application/vnd.ms-excel")) {
+      text.pages().forEach(sheet -> sheet.forEach(DocumentWorker::removePrintCodes));
     }
     return text.finish();
+  }
+
+  private static TikaInputStream open(Path file) throws IOException {
+    return file.toString().matches("(?is).*\\.rtf")
+        ? TikaInputStream.get(RtfInput.of(Files.newInputStream(file)))
+        : TikaInputStream.get(file);
+  }
+
+  private static void removePrintCodes(Line line) {
+    if (line.kind == Line.TEXT && line.text.startsWith("&")) {
+      line.text =
+          Line.onOneLine(
+              PRINT_CODE
+                  .matcher(line.text)
+                  .replaceAll(code -> code.group().equals("&&") ? "&" : " "));
+    }
   }
 
   /// Makes the parser of `file` report what its events omit by default.

@@ -31,6 +31,14 @@ final class ExtractedText extends DefaultHandler {
   private static final int MAX_CHARS = 16_000_000;
   private static final Set<String> PAGES = Set.of("page", "slide", "sheet", "slide-content");
   private static final Set<String> ASIDES = Set.of("footnote", "endnote", "comment");
+
+  /// Elements of an EPUB file: those without visible text, and blocks after which Tika writes no
+  /// line feed.
+  private static final Set<String> CODE = Set.of("script", "style");
+
+  private static final Set<String> SECTIONS =
+      Set.of("section", "article", "aside", "header", "footer", "nav", "figure", "figcaption");
+
   private static final Pattern HEADING = Pattern.compile("h[1-6]");
   private static final Pattern LIGATURE = Pattern.compile("[\ufb00-\ufb06]");
 
@@ -47,6 +55,7 @@ final class ExtractedText extends DefaultHandler {
   private int cellStart;
   private long chars;
   private boolean isAnnotation;
+  private boolean isCode;
   private boolean followsEmptyRow;
 
   /// Whether a line feed would only repeat the end of the previous line.
@@ -77,6 +86,7 @@ final class ExtractedText extends DefaultHandler {
   @Override
   public void startElement(String uri, String name, String qualifiedName, Attributes attributes) {
     String type = String.valueOf(attributes.getValue("class"));
+    isCode = CODE.contains(name);
     if (asideDepth > 0 || (name.equals("div") && ASIDES.contains(type))) {
       if (name.equals("div")) {
         startAside();
@@ -93,11 +103,14 @@ final class ExtractedText extends DefaultHandler {
       startLine(Line.ROW);
     } else if (kind == Line.TEXT && HEADING.matcher(name).matches()) {
       startLine(name.charAt(1) - '0');
+    } else if (SECTIONS.contains(name)) {
+      startLine(Line.TEXT);
     }
   }
 
   @Override
   public void endElement(String uri, String name, String qualifiedName) {
+    isCode = false;
     if (asideDepth > 0) {
       if (name.equals("div")) {
         endAside();
@@ -108,12 +121,16 @@ final class ExtractedText extends DefaultHandler {
       startLine(Line.TEXT);
     } else if (kind == Line.ROW && name.equals("td")) {
       endCell();
+    } else if (SECTIONS.contains(name)) {
+      startLine(Line.TEXT);
     }
   }
 
   @Override
   public void characters(char[] characters, int start, int length) {
-    append(new String(characters, start, length));
+    if (!isCode) {
+      append(new String(characters, start, length));
+    }
   }
 
   @Override

@@ -18,6 +18,8 @@ import org.apache.poi.hssf.usermodel.HSSFSheet;
 import org.apache.poi.hssf.usermodel.HSSFWorkbook;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.xml.sax.helpers.AttributesImpl;
 
 /// `test_folders.py` covers PDF and more of the XML formats of Microsoft Office.
@@ -66,6 +68,10 @@ final class DocumentWorkerTest {
   }
 
   private Path docxOf(String styles, String body) throws IOException {
+    return docxOf(styles, body, /* inserted= */ "");
+  }
+
+  private Path docxOf(String styles, String body, String inserted) throws IOException {
     String schemas = "http://schemas.openxmlformats.org/";
     String root = "<w:%1$s xmlns:w='" + schemas + "wordprocessingml/2006/main'>%2$s</w:%1$s>";
     String link =
@@ -78,6 +84,7 @@ final class DocumentWorkerTest {
         """
         <Types xmlns="%spackage/2006/content-types">
           <Default Extension="xml" ContentType="application/xml"/>
+          <Default Extension="dat" ContentType="application/octet-stream"/>
           <Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>
           <Override PartName="/word/document.xml"
               ContentType="application/vnd.openxmlformats-officedocument.wordprocessingml.document.main+xml"/>
@@ -91,8 +98,15 @@ final class DocumentWorkerTest {
     if (!styles.isEmpty()) {
       parts.put("word/_rels/document.xml.rels", link.formatted(schemas, "styles", "styles.xml"));
       parts.put("word/styles.xml", root.formatted("styles", styles));
+    } else if (!inserted.isEmpty()) {
+      parts.put("word/_rels/document.xml.rels", link.formatted(schemas, "aFChunk", "chunk.dat"));
+      parts.put("word/chunk.dat", inserted);
     }
-    Path file = directory.resolve("a.docx");
+    return zip("a.docx", parts);
+  }
+
+  private Path zip(String name, Map<String, String> parts) throws IOException {
+    Path file = directory.resolve(name);
     try (ZipOutputStream out = new ZipOutputStream(Files.newOutputStream(file))) {
       for (Map.Entry<String, String> part : parts.entrySet()) {
         out.putNextEntry(new ZipEntry(part.getKey()));
@@ -157,6 +171,67 @@ final class DocumentWorkerTest {
 
     assertThat(linesOf(openDocument("a.odt", body)))
         .containsExactly("@1@Red kites", "Photo", "New");
+  }
+
+  @Test
+  void documentInsertedIntoADocxFileIsReadOrRejected() throws Exception {
+    String body = "<w:p><w:r><w:t>Report</w:t></w:r></w:p>";
+    String html =
+        "<html><head><title>Draft</title></head><body><h1>Kites</h1><p>They hover</p></body></html>";
+    String archive =
+        "MIME-Version: 1.0\nContent-Type: multipart/related; boundary=b\n\n--b\n\nKites";
+
+    assertThat(linesOf(docxOf("", body, html))).containsExactly("Report", "@1@Kites", "They hover");
+    assertThatThrownBy(() -> linesOf(docxOf("", body, archive)))
+        .hasStackTraceContaining("save it again in Word");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "{\\rtf1 Red {\\b kites} hover}",
+        "{\\rtf1\\ansi{\\fonttbl{\\f0 Arial;}}{\\info{\\title Draft}}\\u82?ed {\\b kites} hover}",
+        "{\\rtf1\\pard Red{\\*\\footnote kites} hover}",
+        "{\\rtf1\\pard Red{\\footnote kites} hover}"
+      })
+  void rtfFileKeepsItsFirstWordsAndItsFootnotes(String content) throws Exception {
+    assertThat(linesOf(Files.writeString(directory.resolve("a.rtf"), content)))
+        .containsExactly("Red kites hover");
+  }
+
+  @Test
+  void sectionsOfAnEpubFileAreSeparateAndItsScriptsAreOmitted() throws Exception {
+    Map<String, String> parts = new LinkedHashMap<>();
+    parts.put("mimetype", "application/epub+zip");
+    parts.put("META-INF/container.xml", "<container><rootfile full-path='a.opf'/></container>");
+    parts.put(
+        "a.opf",
+        """
+        <package><manifest><item id="a" href="a.xhtml" media-type="application/xhtml+xml"/></manifest>
+        <spine><itemref idref="a"/></spine></package>
+        """);
+    parts.put(
+        "a.xhtml",
+        """
+        <html xmlns="http://www.w3.org/1999/xhtml"><body><style>p {}</style>\
+        <section>Kites</section><section>Owls<script>fly()</script></section></body></html>
+        """);
+
+    assertThat(linesOf(zip("a.epub", parts))).containsExactly("Kites", "Owls");
+  }
+
+  @Test
+  void pageHeaderOfAnXlsFileHasNoCodes() throws Exception {
+    Path file = directory.resolve("a.xls");
+    try (HSSFWorkbook book = new HSSFWorkbook()) {
+      HSSFSheet sheet = book.createSheet("Birds");
+      sheet.createRow(0).createCell(0).setCellValue("&Kite");
+      sheet.getHeader().setCenter("&\"Arial,Bold\"&12R&&D");
+      sheet.getFooter().setRight("&P");
+      book.write(file.toFile());
+    }
+
+    assertThat(linesOf(file)).containsExactly("\f", "@1@Birds", "@r@&Kite", "R&D");
   }
 
   @Test
