@@ -13,6 +13,7 @@
   <name>Elanus engine: text extraction</name>
   <dependencies>
     <dependency><groupId>org.apache.tika</groupId><artifactId>tika-core</artifactId><version>${tika.version}</version></dependency>
+    <dependency><groupId>org.apache.tika</groupId><artifactId>tika-parser-text-module</artifactId><version>${tika.version}</version></dependency>
     <dependency><groupId>org.apache.tika</groupId><artifactId>tika-parser-html-module</artifactId><version>${tika.version}</version></dependency>
     <dependency>
       <groupId>org.apache.tika</groupId><artifactId>tika-parser-pdf-module</artifactId><version>${tika.version}</version>

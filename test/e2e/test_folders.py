@@ -99,11 +99,11 @@ def test_hyphenated_words_and_the_headers_of_sheets_are_found(server, tmp_path):
 
 def test_sideways_text_of_a_pdf_keeps_its_words(server, tmp_path):
     cells = "7\n12\na\nin"
-    sideways = "%0 1 -1 0 300 100 Tm\nWarehouse in Leeds\nQuarterly stock\n%1 0 0 1 50 50 Tm"
+    sideways = "%0 1 -1 0 300 100 Tm\nWarehouse in Leeds\nQuarterly stock\n%0 1 -1 0 300 500 Tm\nTemperature\n%1 0 0 1 50 50 Tm"
     write(tmp_path, {"a.pdf": pdf(f"{cells}\nUpright\n{sideways}\nEnd")})
     sync(server, tmp_path, "sideways")
     [(_, _, text)] = passages(server, "sideways", "a.pdf")
-    assert text.split() == f"{cells} Upright Warehouse in Leeds Quarterly stock End".split()
+    assert text.split() == f"{cells} Upright Warehouse in Leeds Quarterly stock Temperature End".split()
 
 
 def test_an_excerpt_joins_sentences_and_keeps_code(server, tmp_path):

@@ -48,7 +48,7 @@ public final class DocumentWorker {
 
   /// A field or a format in the page header or footer of a sheet, such as `&P` for the page number.
   private static final Pattern PRINT_CODE =
-      Pattern.compile("&(?:\"[^\"]*\"|\\d+|K\\p{XDigit}{6}|[A-Z&])");
+      Pattern.compile("&(?:\"[^\"]*\"|\\d+|K[\\p{XDigit}+-]{6}|[A-Z&])");
 
   private DocumentWorker() {}
 
@@ -105,13 +105,13 @@ public final class DocumentWorker {
     metadata.set(TikaCoreProperties.RESOURCE_NAME_KEY, String.valueOf(file.getFileName()));
     ParseContext context = new ParseContext();
     context.set(Parser.class, EmptyParser.INSTANCE);
-    context.set(EmbeddedDocumentExtractor.class, new InsertedDocuments());
     Supplier<String> type = () -> String.valueOf(metadata.get("Content-Type"));
     ExtractedText text = new ExtractedText(() -> type.get().matches(".*(excel|spreadsheet).*"));
     if (OpenDocumentPages.canRead(file)) {
       OpenDocumentPages.read(file, text);
       return text.finish();
     }
+    context.set(EmbeddedDocumentExtractor.class, new InsertedDocuments(text));
     exposeStructure(file, context, text);
     try (TikaInputStream content = open(file)) {
       parser.parse(content, new BodyContentHandler(text), metadata, context);
@@ -138,7 +138,7 @@ public final class DocumentWorker {
   }
 
   private static void removePrintCodes(Line line) {
-    if (line.kind == Line.TEXT && line.text.startsWith("&")) {
+    if (line.kind == Line.TEXT && line.text.matches("&.*|.*&[PN]\\b.*")) {
       line.text =
           Line.onOneLine(
               PRINT_CODE

@@ -2,7 +2,10 @@ package io.elanus.engine.documents;
 
 import java.text.Normalizer;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
@@ -48,6 +51,7 @@ final class ExtractedText extends DefaultHandler {
   private final BooleanSupplier isWorkbook;
   private final List<Line> beforePages = new ArrayList<>();
   private final List<List<Line>> pages = new ArrayList<>();
+  private final Map<String, Line> insertions = new HashMap<>();
   private final StringBuilder line = new StringBuilder();
   private final StringBuilder asides = new StringBuilder();
   private int asideDepth;
@@ -103,7 +107,7 @@ final class ExtractedText extends DefaultHandler {
       startLine(Line.ROW);
     } else if (kind == Line.TEXT && HEADING.matcher(name).matches()) {
       startLine(name.charAt(1) - '0');
-    } else if (SECTIONS.contains(name)) {
+    } else if (kind == Line.TEXT && SECTIONS.contains(name)) {
       startLine(Line.TEXT);
     }
   }
@@ -121,7 +125,7 @@ final class ExtractedText extends DefaultHandler {
       startLine(Line.TEXT);
     } else if (kind == Line.ROW && name.equals("td")) {
       endCell();
-    } else if (SECTIONS.contains(name)) {
+    } else if (kind == Line.TEXT && SECTIONS.contains(name)) {
       startLine(Line.TEXT);
     }
   }
@@ -182,6 +186,31 @@ final class ExtractedText extends DefaultHandler {
       asides.setLength(0);
       kind = Line.TEXT;
       append(text.isEmpty() ? "" : text + "\n");
+    }
+  }
+
+  /// Notes the place of the document with the relationship `id`, in a file without pages.
+  void markInsertion(String id) {
+    startLine(Line.TEXT);
+    Line mark = new Line(Line.TEXT, "");
+    // Tika scans the body a second time, without writing its text.
+    if (insertions.putIfAbsent(id, mark) == null) {
+      beforePages.add(mark);
+    }
+  }
+
+  /// Ends the current line, and returns the number of lines of a file without pages.
+  int countLines() {
+    startLine(Line.TEXT);
+    return beforePages.size();
+  }
+
+  /// Moves the lines from the index `first` on to the place that was marked for `id`, if any.
+  void moveToInsertion(String id, int first) {
+    int end = countLines();
+    int place = beforePages.indexOf(insertions.remove(id));
+    if (place >= 0 && place < first) {
+      Collections.rotate(beforePages.subList(place, end), end - first);
     }
   }
 

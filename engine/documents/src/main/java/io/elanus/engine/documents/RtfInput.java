@@ -14,14 +14,16 @@ import org.apache.poi.util.ReplacingInputStream;
 final class RtfInput {
   private static final int MAX_HEADER_BYTES = 1 << 16;
 
-  /// The control words and the tables before the first text. A Unicode escape is text.
-  private static final Pattern HEADER =
+  /// White space, or a control word other than a Unicode escape.
+  private static final Pattern CONTROL = Pattern.compile("\\s+|\\\\(?!u-?\\d)([a-z]+)-?\\d* ?");
+
+  /// The control words that Tika evaluates only in the header.
+  private static final Pattern SETTING = Pattern.compile("rtf|ansi|ansicpg|mac|pca?|deff");
+
+  /// The start of a group of the header.
+  private static final Pattern TABLE =
       Pattern.compile(
-          """
-          \\{ (?: \\s++ | \\\\ (?!u-?\\d) [a-z]++ -?\\d*+
-                | \\{ \\\\ (?:\\*|fonttbl|colortbl|stylesheet|info) (?: [^{}]++ | \\{ [^{}]*+ \\} )*+ \\} )*+
-          """,
-          Pattern.COMMENTS);
+          "\\{\\s*\\\\(?:(fonttbl|colortbl|stylesheet|info|list[a-z]*table)|\\*|filetbl)");
 
   private RtfInput() {}
 
@@ -37,12 +39,44 @@ final class RtfInput {
 
   /// Tika discards text until it has seen the format of a paragraph, which a program may omit.
   private static String endHeader(String start) {
-    Matcher header = HEADER.matcher(start);
-    if (start.contains("\\pard")
-        || !header.lookingAt()
-        || start.indexOf("\\fonttbl", header.end()) >= 0) {
-      return start;
+    Matcher control = CONTROL.matcher(start);
+    Matcher table = TABLE.matcher(start);
+    int end = 0;
+    for (int next = 1; next < start.length(); ) {
+      if (table.region(next, start.length()).lookingAt()) {
+        next = endOfGroup(start, next);
+        end = next;
+      } else if (!control.region(next, start.length()).lookingAt()) {
+        // An unknown group can precede further tables, which must remain in the header.
+        boolean isBody =
+            end > 0
+                && TABLE
+                    .matcher(start.substring(next))
+                    .results()
+                    .allMatch(each -> each.group(1) == null);
+        return isBody ? start.substring(0, end) + "\\pard " + start.substring(end) : start;
+      } else if ("pard".equals(control.group(1))) {
+        break;
+      } else {
+        next = control.end();
+        end = SETTING.matcher(String.valueOf(control.group(1))).matches() ? next : end;
+      }
     }
-    return header.group() + "\\pard " + start.substring(header.end());
+    return start;
+  }
+
+  /// Returns the offset after the group that opens at `offset`, or at least the length of `text`.
+  private static int endOfGroup(String text, int offset) {
+    int end = offset;
+    int depth = 0;
+    do {
+      switch (text.charAt(end++)) {
+        case '{' -> depth++;
+        case '}' -> depth--;
+        case '\\' -> end++;
+        default -> {}
+      }
+    } while (depth > 0 && end < text.length());
+    return end;
   }
 }

@@ -13,7 +13,8 @@ import org.xml.sax.helpers.XMLFilterImpl;
 
 /// Marks the paragraphs of a `.docx` file that have an outline level as headings. Tika goes by the
 /// names of styles and does not report the levels, so this class watches the XML while Tika reads
-/// first the styles and then the paragraphs. It also marks text boxes, which Tika does not delimit.
+/// first the styles and then the paragraphs. It also marks text boxes, which Tika does not delimit,
+/// and the places of [InsertedDocuments].
 ///
 /// Not thread-safe.
 final class WordHeadings {
@@ -74,6 +75,8 @@ final class WordHeadings {
         level = parseLevel(value);
       } else if (name.equals("txbxContent")) {
         text.startAside();
+      } else if (name.equals("altChunk")) {
+        text.markInsertion(String.valueOf(attributes.getValue(Slides.RELATIONSHIPS, "id")));
       } else if (name.equals("style")) {
         style = Objects.requireNonNullElse(attributes.getValue(uri, "styleId"), "");
       } else if (!style.isEmpty() && depth == 0) {

@@ -16,6 +16,7 @@ import org.apache.poi.hslf.usermodel.HSLFSlide;
 import org.apache.poi.hslf.usermodel.HSLFSlideShow;
 import org.apache.poi.hssf.usermodel.HSSFSheet;
 import org.apache.poi.hssf.usermodel.HSSFWorkbook;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -68,10 +69,10 @@ final class DocumentWorkerTest {
   }
 
   private Path docxOf(String styles, String body) throws IOException {
-    return docxOf(styles, body, /* inserted= */ "");
+    return docxOf(styles, body, /* inserted= */ null);
   }
 
-  private Path docxOf(String styles, String body, String inserted) throws IOException {
+  private Path docxOf(String styles, String body, @Nullable String inserted) throws IOException {
     String schemas = "http://schemas.openxmlformats.org/";
     String root = "<w:%1$s xmlns:w='" + schemas + "wordprocessingml/2006/main'>%2$s</w:%1$s>";
     String link =
@@ -98,7 +99,7 @@ final class DocumentWorkerTest {
     if (!styles.isEmpty()) {
       parts.put("word/_rels/document.xml.rels", link.formatted(schemas, "styles", "styles.xml"));
       parts.put("word/styles.xml", root.formatted("styles", styles));
-    } else if (!inserted.isEmpty()) {
+    } else if (inserted != null) {
       parts.put("word/_rels/document.xml.rels", link.formatted(schemas, "aFChunk", "chunk.dat"));
       parts.put("word/chunk.dat", inserted);
     }
@@ -175,13 +176,20 @@ final class DocumentWorkerTest {
 
   @Test
   void documentInsertedIntoADocxFileIsReadOrRejected() throws Exception {
-    String body = "<w:p><w:r><w:t>Report</w:t></w:r></w:p>";
+    String body =
+        "<w:p><w:r><w:t>Report</w:t></w:r></w:p>"
+            + "<w:altChunk xmlns:r='%s' r:id='a'/>".formatted(Slides.RELATIONSHIPS)
+            + "<w:p><w:r><w:t>End</w:t></w:r></w:p>";
     String html =
         "<html><head><title>Draft</title></head><body><h1>Kites</h1><p>They hover</p></body></html>";
     String archive =
         "MIME-Version: 1.0\nContent-Type: multipart/related; boundary=b\n\n--b\n\nKites";
 
-    assertThat(linesOf(docxOf("", body, html))).containsExactly("Report", "@1@Kites", "They hover");
+    assertThat(linesOf(docxOf("", body, html)))
+        .containsExactly("Report", "@1@Kites", "They hover", "End");
+    assertThat(linesOf(docxOf("", body, "Plain words")))
+        .containsExactly("Report", "Plain words", "End");
+    assertThat(linesOf(docxOf("", body, ""))).containsExactly("Report", "End");
     assertThatThrownBy(() -> linesOf(docxOf("", body, archive)))
         .hasStackTraceContaining("save it again in Word");
   }
@@ -191,6 +199,8 @@ final class DocumentWorkerTest {
       strings = {
         "{\\rtf1 Red {\\b kites} hover}",
         "{\\rtf1\\ansi{\\fonttbl{\\f0 Arial;}}{\\info{\\title Draft}}\\u82?ed {\\b kites} hover}",
+        "{\\rtf1{\\stylesheet{{\\*\\key}Normal;}}{\\info{\\title Draft}}{\\b Red} kites \\pard hover}",
+        "{\\rtf1{\\mmathPr}{\\info{\\title Draft}}\\plain Red kites hover}",
         "{\\rtf1\\pard Red{\\*\\footnote kites} hover}",
         "{\\rtf1\\pard Red{\\footnote kites} hover}"
       })
