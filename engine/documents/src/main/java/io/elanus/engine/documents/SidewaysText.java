@@ -111,7 +111,7 @@ final class SidewaysText {
             }
           }
 
-          /// PDFBox follows the direction of the text only when it sorts, which merges columns.
+          // PDFBox follows the direction of the text only when it sorts, which merges columns.
           @Override
           protected void writePage() throws IOException {
             for (List<TextPosition> characters : getCharactersByArticle()) {
