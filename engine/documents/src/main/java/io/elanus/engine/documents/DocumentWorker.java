@@ -5,14 +5,12 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import javax.xml.parsers.SAXParser;
 import org.apache.pdfbox.Loader;
 import org.apache.pdfbox.pdmodel.PDDocument;
@@ -29,7 +27,6 @@ import org.apache.tika.parser.epub.EpubParser;
 import org.apache.tika.parser.microsoft.OfficeParser;
 import org.apache.tika.parser.microsoft.OfficeParserConfig;
 import org.apache.tika.parser.microsoft.ooxml.OOXMLParser;
-import org.apache.tika.parser.microsoft.rtf.RTFParser;
 import org.apache.tika.parser.odf.OpenDocumentParser;
 import org.apache.tika.parser.pdf.PDFParser;
 import org.apache.tika.parser.pdf.PDFParserConfig;
@@ -45,10 +42,6 @@ import org.xml.sax.SAXException;
 public final class DocumentWorker {
   /// The status of `timeout(1)`.
   private static final int TIMED_OUT = 124;
-
-  /// A field or a format in the page header or footer of a sheet, such as `&P` for the page number.
-  private static final Pattern PRINT_CODE =
-      Pattern.compile("&(?:\"[^\"]*\"|\\d+|K[\\p{XDigit}+-]{6}|[A-Z&])");
 
   private DocumentWorker() {}
 
@@ -113,7 +106,7 @@ public final class DocumentWorker {
     }
     context.set(EmbeddedDocumentExtractor.class, new InsertedDocuments(text));
     exposeStructure(file, context, text);
-    try (TikaInputStream content = open(file)) {
+    try (TikaInputStream content = TikaInputStream.get(file)) {
       parser.parse(content, new BodyContentHandler(text), metadata, context);
     }
     if (type.get().equals("application/pdf")) {
@@ -126,25 +119,9 @@ public final class DocumentWorker {
     } else if (type.get().matches(".*(powerpoint|presentationml).*")) {
       Slides.addTitles(file, text.pages());
     } else if (type.get().equals("application/vnd.ms-excel")) {
-      text.pages().forEach(sheet -> sheet.forEach(DocumentWorker::removePrintCodes));
+      PrintCodes.remove(file, text.pages());
     }
     return text.finish();
-  }
-
-  private static TikaInputStream open(Path file) throws IOException {
-    return file.toString().matches("(?is).*\\.rtf")
-        ? TikaInputStream.get(RtfInput.of(Files.newInputStream(file)))
-        : TikaInputStream.get(file);
-  }
-
-  private static void removePrintCodes(Line line) {
-    if (line.kind == Line.TEXT && line.text.matches("&.*|.*&[PN]\\b.*")) {
-      line.text =
-          Line.onOneLine(
-              PRINT_CODE
-                  .matcher(line.text)
-                  .replaceAll(code -> code.group().equals("&&") ? "&" : " "));
-    }
   }
 
   /// Makes the parser of `file` report what its events omit by default.
@@ -178,7 +155,7 @@ public final class DocumentWorker {
         new PDFParser(config),
         new OOXMLParser(),
         new OfficeParser(),
-        new RTFParser(),
+        RtfInput.newParser(),
         new OpenDocumentParser(),
         new EpubParser());
   }

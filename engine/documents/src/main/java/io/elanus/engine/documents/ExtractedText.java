@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
+import org.apache.tika.sax.XHTMLContentHandler;
 import org.xml.sax.Attributes;
 import org.xml.sax.helpers.DefaultHandler;
 
@@ -51,7 +52,11 @@ final class ExtractedText extends DefaultHandler {
   private final BooleanSupplier isWorkbook;
   private final List<Line> beforePages = new ArrayList<>();
   private final List<List<Line>> pages = new ArrayList<>();
-  private final Map<String, Line> insertions = new HashMap<>();
+
+  /// The places of the inserted documents by their ids, for the file and for each inserted document
+  /// that is being read, whose ids are its own.
+  private final List<Map<String, Line>> insertions = new ArrayList<>(List.of(new HashMap<>()));
+
   private final StringBuilder line = new StringBuilder();
   private final StringBuilder asides = new StringBuilder();
   private int asideDepth;
@@ -109,7 +114,14 @@ final class ExtractedText extends DefaultHandler {
       startLine(name.charAt(1) - '0');
     } else if (kind == Line.TEXT && SECTIONS.contains(name)) {
       startLine(Line.TEXT);
+    } else if (kind == Line.TEXT && XHTMLContentHandler.ENDLINE.contains(name) && endsWithWord()) {
+      // Tika writes a line feed after such a block, but none before it.
+      startLine(Line.TEXT);
     }
+  }
+
+  private boolean endsWithWord() {
+    return !line.isEmpty() && !Character.isWhitespace(line.charAt(line.length() - 1));
   }
 
   @Override
@@ -194,21 +206,24 @@ final class ExtractedText extends DefaultHandler {
     startLine(Line.TEXT);
     Line mark = new Line(Line.TEXT, "");
     // Tika scans the body a second time, without writing its text.
-    if (insertions.putIfAbsent(id, mark) == null) {
+    if (insertions.getLast().putIfAbsent(id, mark) == null) {
       beforePages.add(mark);
     }
   }
 
-  /// Ends the current line, and returns the number of lines of a file without pages.
-  int countLines() {
+  /// Starts an inserted document, and returns the index of its first line.
+  int startInsertion() {
     startLine(Line.TEXT);
+    insertions.add(new HashMap<>());
     return beforePages.size();
   }
 
   /// Moves the lines from the index `first` on to the place that was marked for `id`, if any.
-  void moveToInsertion(String id, int first) {
-    int end = countLines();
-    int place = beforePages.indexOf(insertions.remove(id));
+  void endInsertion(String id, int first) {
+    startLine(Line.TEXT);
+    insertions.removeLast();
+    int end = beforePages.size();
+    int place = beforePages.indexOf(insertions.getLast().remove(id));
     if (place >= 0 && place < first) {
       Collections.rotate(beforePages.subList(place, end), end - first);
     }

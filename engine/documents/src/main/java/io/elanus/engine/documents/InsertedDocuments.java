@@ -1,8 +1,11 @@
 package io.elanus.engine.documents;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.apache.tika.exception.TikaException;
 import org.apache.tika.exception.ZeroByteFileException;
 import org.apache.tika.extractor.EmbeddedDocumentExtractor;
@@ -15,12 +18,15 @@ import org.apache.tika.parser.AutoDetectParser;
 import org.apache.tika.parser.ErrorParser;
 import org.apache.tika.parser.ParseContext;
 import org.apache.tika.parser.Parser;
+import org.apache.tika.parser.html.DefaultHtmlMapper;
+import org.apache.tika.parser.html.HtmlMapper;
 import org.apache.tika.parser.html.JSoupParser;
 import org.apache.tika.parser.microsoft.ooxml.OOXMLParser;
-import org.apache.tika.parser.microsoft.rtf.RTFParser;
 import org.apache.tika.parser.txt.TXTParser;
 import org.apache.tika.sax.BodyContentHandler;
 import org.apache.tika.sax.EmbeddedContentHandler;
+import org.jsoup.parser.Tag;
+import org.jspecify.annotations.Nullable;
 import org.xml.sax.ContentHandler;
 import org.xml.sax.SAXException;
 
@@ -31,6 +37,27 @@ import org.xml.sax.SAXException;
 final class InsertedDocuments implements EmbeddedDocumentExtractor {
   private static final Parser PARSER = newParser();
 
+  private static final Pattern TEXT_TYPE =
+      Pattern.compile("text/plain|text/html|application/xhtml\\+xml");
+
+  /// Programs also declare RTF, `.docx` files and web archives as HTML.
+  private static final Pattern OTHER_FORMAT =
+      Pattern.compile("^\\{\\\\rtf|^PK\\x03\\x04|(?im:^Content-Type:\\s*multipart/related)");
+
+  private static final int MAX_SIGNATURE_BYTES = 1024;
+
+  /// Tika drops the tags of blocks such as `div` and `section`, which would join their words.
+  private static final HtmlMapper BLOCKS =
+      new DefaultHtmlMapper() {
+        @Override
+        public @Nullable String mapSafeElement(String name) {
+          String safe = super.mapSafeElement(name);
+          return safe == null && Tag.valueOf(name.toLowerCase(Locale.ROOT)).isBlock()
+              ? "div"
+              : safe;
+        }
+      };
+
   private final ExtractedText text;
 
   InsertedDocuments(ExtractedText text) {
@@ -40,11 +67,12 @@ final class InsertedDocuments implements EmbeddedDocumentExtractor {
   private static Parser newParser() {
     AutoDetectParser parser =
         new AutoDetectParser(
-            new JSoupParser(), new RTFParser(), new OOXMLParser(), new TXTParser());
-    // A web archive is encoded, but would count as plain text.
+            new JSoupParser(), RtfInput.newParser(), new OOXMLParser(), new TXTParser());
+    // A web archive and Word's XML formats would count as plain text.
     Map<MediaType, Parser> parsers = new HashMap<>(parser.getParsers());
     parsers.put(MediaType.parse("message/rfc822"), ErrorParser.INSTANCE);
     parsers.put(MediaType.parse("multipart/related"), ErrorParser.INSTANCE);
+    parsers.put(MediaType.APPLICATION_XML, ErrorParser.INSTANCE);
     parser.setParsers(parsers);
     parser.setFallback(ErrorParser.INSTANCE);
     return parser;
@@ -68,19 +96,32 @@ final class InsertedDocuments implements EmbeddedDocumentExtractor {
     if (!shouldParseEmbedded(metadata, context)) {
       return;
     }
+    context.set(HtmlMapper.class, BLOCKS);
     // Tika reads these documents after the whole body.
     String id = String.valueOf(metadata.get(TikaCoreProperties.EMBEDDED_RELATIONSHIP_ID));
-    int first = text.countLines();
+    int first = text.startInsertion();
     try {
+      trustDeclaredText(content, metadata);
       PARSER.parse(
           content, new EmbeddedContentHandler(new BodyContentHandler(handler)), metadata, context);
-      text.moveToInsertion(id, first);
     } catch (ZeroByteFileException _) {
       // An empty field of a report.
     } catch (IOException | TikaException _) {
       // Tika ignores other exceptions, and the user would be shown a cause instead of the advice.
       throw new SAXException(
           "a part of its text is in a format that only Word converts; save it again in Word");
+    }
+    text.endInsertion(id, first);
+  }
+
+  /// Tika's detection takes text that starts with `Date:` for a mail, and with `P1` for an image.
+  private static void trustDeclaredText(TikaInputStream content, Metadata metadata)
+      throws IOException {
+    String declared = String.valueOf(metadata.get("Content-Type"));
+    byte[] start = new byte[MAX_SIGNATURE_BYTES];
+    String signature = new String(start, 0, content.peek(start), StandardCharsets.ISO_8859_1);
+    if (TEXT_TYPE.matcher(declared).lookingAt() && !OTHER_FORMAT.matcher(signature).find()) {
+      metadata.set(TikaCoreProperties.CONTENT_TYPE_USER_OVERRIDE, declared);
     }
   }
 }

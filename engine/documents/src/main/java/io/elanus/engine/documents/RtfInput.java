@@ -2,6 +2,7 @@ package io.elanus.engine.documents;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -9,6 +10,13 @@ import java.io.SequenceInputStream;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.poi.util.ReplacingInputStream;
+import org.apache.tika.exception.TikaException;
+import org.apache.tika.metadata.Metadata;
+import org.apache.tika.parser.ParseContext;
+import org.apache.tika.parser.Parser;
+import org.apache.tika.parser.microsoft.rtf.RTFParser;
+import org.xml.sax.ContentHandler;
+import org.xml.sax.SAXException;
 
 /// Rewrites the constructs of an RTF file whose text Tika would drop.
 final class RtfInput {
@@ -20,21 +28,36 @@ final class RtfInput {
   /// The control words that Tika evaluates only in the header.
   private static final Pattern SETTING = Pattern.compile("rtf|ansi|ansicpg|mac|pca?|deff");
 
-  /// The start of a group of the header.
+  /// The start of a group of the header. The capture has those that Tika evaluates only there.
   private static final Pattern TABLE =
       Pattern.compile(
-          "\\{\\s*\\\\(?:(fonttbl|colortbl|stylesheet|info|list[a-z]*table)|\\*|filetbl)");
+          "\\{\\s*\\\\(?:(fonttbl|colortbl|stylesheet|info|list[a-z]*table)|\\*|[a-z]+tbl"
+              + "|mmathPr|generator|userprops|docvar|title|subject|author)");
 
   private RtfInput() {}
+
+  /// Returns a parser that rewrites its input, and so every RTF document, whatever its name is.
+  static Parser newParser() {
+    return new RTFParser() {
+      @Override
+      public void parseInline(
+          InputStream content, ContentHandler handler, Metadata metadata, ParseContext context)
+          throws TikaException, IOException, SAXException {
+        super.parseInline(of(content), handler, metadata, context);
+      }
+    };
+  }
 
   /// Returns the rewritten content of `file`, and closes that when it is closed.
   static InputStream of(InputStream file) throws IOException {
     byte[] start =
         endHeader(new String(file.readNBytes(MAX_HEADER_BYTES), ISO_8859_1)).getBytes(ISO_8859_1);
-    InputStream all = new SequenceInputStream(new ByteArrayInputStream(start), file);
+    // The replacements read single bytes, and photographs make a file tens of megabytes long.
+    InputStream all =
+        new BufferedInputStream(new SequenceInputStream(new ByteArrayInputStream(start), file));
     // LibreOffice marks a footnote as optional. The space separates it from the preceding word.
-    InputStream required = new ReplacingInputStream(all, "{\\*\\footnote", "{\\footnote");
-    return new ReplacingInputStream(required, "{\\footnote", "{ }{\\footnote");
+    InputStream required = new ReplacingInputStream(all, "\\*\\footnote", " \\footnote");
+    return new ReplacingInputStream(required, "{\\footnote", "{ \\footnote");
   }
 
   /// Tika discards text until it has seen the format of a paragraph, which a program may omit.

@@ -3,6 +3,8 @@ package io.elanus.engine.documents;
 import static java.util.stream.Collectors.joining;
 
 import java.io.IOException;
+import java.text.Bidi;
+import java.text.Normalizer;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,6 +26,9 @@ final class SidewaysText {
   private static final float MAX_GAP = 4;
   private static final float MIN_WORD_GAP = 0.4f;
 
+  /// In font sizes. Two spaces of a monospaced font are as wide as the distance between its lines.
+  private static final float MIN_LINE_DISTANCE = 0.75f;
+
   private static final Pattern SPACE = Pattern.compile("\\s+");
 
   private final List<Line> page;
@@ -43,7 +48,7 @@ final class SidewaysText {
       }
       try {
         ExtractedText.linesOf(read(document, i + 1)).stream()
-            .map(line -> Line.onOneLine(line.text))
+            .map(line -> inReadingOrder(Line.onOneLine(line.text)))
             .filter(piece -> !piece.isEmpty())
             .forEach(new SidewaysText(page)::add);
       } catch (IOException | RuntimeException _) {
@@ -127,12 +132,34 @@ final class SidewaysText {
     return stripper.getText(document);
   }
 
+  /// A PDF file draws Arabic and Hebrew from left to right, and with the shapes of their letters.
+  private static String inReadingOrder(String drawn) {
+    Bidi bidi = new Bidi(drawn, Bidi.DIRECTION_DEFAULT_LEFT_TO_RIGHT);
+    if (bidi.isLeftToRight()) {
+      return drawn;
+    }
+    byte[] levels = new byte[bidi.getRunCount()];
+    String[] runs = new String[levels.length];
+    for (int i = 0; i < runs.length; i++) {
+      levels[i] = (byte) bidi.getRunLevel(i);
+      StringBuilder run =
+          new StringBuilder().append(drawn, bidi.getRunStart(i), bidi.getRunLimit(i));
+      runs[i] =
+          levels[i] % 2 == 0
+              ? run.toString()
+              : Normalizer.normalize(run.reverse(), Normalizer.Form.NFKC);
+    }
+    Bidi.reorderVisually(levels, 0, runs, 0, runs.length);
+    return String.join("", runs);
+  }
+
   private static String separator(TextPosition last, TextPosition next) {
     float space = Math.abs(last.getWidthOfSpace());
     float gap = next.getXDirAdj() - last.getXDirAdj() - last.getWidthDirAdj();
     float shift = next.getYDirAdj() - last.getYDirAdj();
     if (next.getDir() != last.getDir()
-        || Math.abs(shift) > MAX_SHIFT * space
+        || Math.abs(shift)
+            > Math.min(MAX_SHIFT * space, MIN_LINE_DISTANCE * Math.abs(last.getYScale()))
         || Math.abs(gap) > MAX_GAP * space) {
       return "\n";
     }

@@ -3,28 +3,43 @@ package io.elanus.engine.documents;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import org.apache.poi.hslf.usermodel.HSLFSlide;
 import org.apache.poi.hslf.usermodel.HSLFSlideShow;
+import org.apache.poi.hssf.usermodel.HSSFClientAnchor;
+import org.apache.poi.hssf.usermodel.HSSFRichTextString;
 import org.apache.poi.hssf.usermodel.HSSFSheet;
 import org.apache.poi.hssf.usermodel.HSSFWorkbook;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.xml.sax.helpers.AttributesImpl;
 
-/// `test_folders.py` covers PDF and more of the XML formats of Microsoft Office.
+/// `test_folders.py` covers more of PDF and of the XML formats of Microsoft Office.
 final class DocumentWorkerTest {
+  private static final String UNKNOWN_TYPE = "application/octet-stream";
+
+  /// The body of a `.docx` file that inserts a document between two paragraphs.
+  private static final String REPORT =
+      "<w:p><w:r><w:t>Report</w:t></w:r></w:p>"
+          + "<w:altChunk xmlns:r='%s' r:id='a'/>".formatted(Slides.RELATIONSHIPS)
+          + "<w:p><w:r><w:t>End</w:t></w:r></w:p>";
+
   @TempDir Path directory;
 
   /// Returns the lines that are not empty, with `@` for the character of a mark.
@@ -69,10 +84,15 @@ final class DocumentWorkerTest {
   }
 
   private Path docxOf(String styles, String body) throws IOException {
-    return docxOf(styles, body, /* inserted= */ null);
+    return docxOf(styles, body, UNKNOWN_TYPE, /* inserted= */ null);
   }
 
-  private Path docxOf(String styles, String body, @Nullable String inserted) throws IOException {
+  private Path report(String declaredType, String inserted) throws IOException {
+    return docxOf("", REPORT, declaredType, inserted);
+  }
+
+  private Path docxOf(String styles, String body, String declaredType, @Nullable String inserted)
+      throws IOException {
     String schemas = "http://schemas.openxmlformats.org/";
     String root = "<w:%1$s xmlns:w='" + schemas + "wordprocessingml/2006/main'>%2$s</w:%1$s>";
     String link =
@@ -85,13 +105,13 @@ final class DocumentWorkerTest {
         """
         <Types xmlns="%spackage/2006/content-types">
           <Default Extension="xml" ContentType="application/xml"/>
-          <Default Extension="dat" ContentType="application/octet-stream"/>
+          <Default Extension="dat" ContentType="%s"/>
           <Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>
           <Override PartName="/word/document.xml"
               ContentType="application/vnd.openxmlformats-officedocument.wordprocessingml.document.main+xml"/>
         </Types>
         """
-            .formatted(schemas);
+            .formatted(schemas, declaredType);
     Map<String, String> parts = new LinkedHashMap<>();
     parts.put("[Content_Types].xml", types);
     parts.put("_rels/.rels", link.formatted(schemas, "officeDocument", "word/document.xml"));
@@ -106,15 +126,52 @@ final class DocumentWorkerTest {
     return zip("a.docx", parts);
   }
 
+  /// Each character of a part is one byte.
   private Path zip(String name, Map<String, String> parts) throws IOException {
     Path file = directory.resolve(name);
     try (ZipOutputStream out = new ZipOutputStream(Files.newOutputStream(file))) {
       for (Map.Entry<String, String> part : parts.entrySet()) {
         out.putNextEntry(new ZipEntry(part.getKey()));
-        out.write(part.getValue().getBytes(StandardCharsets.UTF_8));
+        out.write(part.getValue().getBytes(StandardCharsets.ISO_8859_1));
       }
     }
     return file;
+  }
+
+  /// Returns a page with sideways lines in 10-point Courier, which has the letters of Hebrew at the
+  /// codes of `a` to `d`.
+  private Path sidewaysPdf(String... lines) throws IOException {
+    String text =
+        "BT /F 10 Tf 12 TL 0 1 -1 0 300 100 Tm (%s) Tj ET"
+            .formatted(String.join(") Tj T* (", lines));
+    String content =
+        """
+        %%PDF-1.4
+        1 0 obj << /Type /Catalog /Pages 2 0 R >> endobj
+        2 0 obj << /Type /Pages /Kids [3 0 R] /Count 1 >> endobj
+        3 0 obj << /Type /Page /Parent 2 0 R /MediaBox [0 0 595 842] /Contents 5 0 R
+          /Resources << /Font << /F 4 0 R >> >> >> endobj
+        4 0 obj << /Type /Font /Subtype /Type1 /BaseFont /Courier /FirstChar 32 /LastChar 100 /Widths [%s]
+          /Encoding << /Differences [97 /uni05E9 /uni05DC /uni05D5 /uni05DD] >> >> endobj
+        5 0 obj << /Length %d >> stream
+        %s
+        endstream endobj
+        trailer << /Root 1 0 R >>
+        %%%%EOF
+        """
+            .formatted("600 ".repeat(69), text.length(), text);
+    return Files.writeString(directory.resolve("a.pdf"), content);
+  }
+
+  @Test
+  void shortSidewaysLinesInAMonospacedFontStaySeparate() throws Exception {
+    assertThat(linesOf(sidewaysPdf("EAST", "LEEDS STORE", "100", "250")))
+        .containsExactly("\f", "EAST", "LEEDS STORE", "100", "250");
+  }
+
+  @Test
+  void sidewaysTextIsReadFromRightToLeftIfItsScriptIs() throws Exception {
+    assertThat(linesOf(sidewaysPdf("120 dcba"))).contains("שלום 120").doesNotContain("120 םולש");
   }
 
   @Test
@@ -123,7 +180,7 @@ final class DocumentWorkerTest {
         """
         <w:style w:styleId="a"><w:name w:val="heading 1"/></w:style>
         <w:style w:styleId="b"><w:name w:val="Chapter"/><w:basedOn w:val="a"/></w:style>
-        <w:style w:styleId="c"><w:name w:val="Überschrift 2"/><w:pPr><w:outlineLvl w:val="1"/></w:pPr></w:style>
+        <w:style w:styleId="c"><w:name w:val="&#220;berschrift 2"/><w:pPr><w:outlineLvl w:val="1"/></w:pPr></w:style>
         <w:style w:styleId="d"><w:name w:val="Heading Note"/><w:basedOn w:val="d"/></w:style>
         <w:style w:styleId="e"><w:basedOn w:val="a"/><w:pPr><w:outlineLvl w:val="9"/></w:pPr></w:style>
         """;
@@ -176,22 +233,51 @@ final class DocumentWorkerTest {
 
   @Test
   void documentInsertedIntoADocxFileIsReadOrRejected() throws Exception {
-    String body =
-        "<w:p><w:r><w:t>Report</w:t></w:r></w:p>"
-            + "<w:altChunk xmlns:r='%s' r:id='a'/>".formatted(Slides.RELATIONSHIPS)
-            + "<w:p><w:r><w:t>End</w:t></w:r></w:p>";
     String html =
         "<html><head><title>Draft</title></head><body><h1>Kites</h1><p>They hover</p></body></html>";
     String archive =
         "MIME-Version: 1.0\nContent-Type: multipart/related; boundary=b\n\n--b\n\nKites";
 
-    assertThat(linesOf(docxOf("", body, html)))
+    assertThat(linesOf(report(UNKNOWN_TYPE, html)))
         .containsExactly("Report", "@1@Kites", "They hover", "End");
-    assertThat(linesOf(docxOf("", body, "Plain words")))
+    assertThat(linesOf(report(UNKNOWN_TYPE, "Plain words")))
         .containsExactly("Report", "Plain words", "End");
-    assertThat(linesOf(docxOf("", body, ""))).containsExactly("Report", "End");
-    assertThatThrownBy(() -> linesOf(docxOf("", body, archive)))
+    assertThat(linesOf(report(UNKNOWN_TYPE, ""))).containsExactly("Report", "End");
+    assertThatThrownBy(() -> linesOf(report(UNKNOWN_TYPE, archive)))
         .hasStackTraceContaining("save it again in Word");
+    assertThatThrownBy(() -> linesOf(report("text/html", archive)))
+        .hasStackTraceContaining("save it again in Word");
+    assertThatThrownBy(() -> linesOf(report("application/xml", "<?xml version='1.0'?><package/>")))
+        .hasStackTraceContaining("save it again in Word");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "text/plain, P1 incident on Monday",
+    "text/plain, MZ Holdings",
+    "text/plain, Use <html> tags",
+    "text/html, Received: two pumps"
+  })
+  void insertedTextHasItsDeclaredTypeWhateverItStartsWith(String type, String text)
+      throws Exception {
+    assertThat(linesOf(report(type, text))).containsExactly("Report", text, "End");
+  }
+
+  @Test
+  void blocksOfInsertedHtmlAreSeparate() throws Exception {
+    String html =
+        "Kites<div class='page'>O<b>w</b>ls</div><section>Wrens</section><main>Jays</main>Rooks<p>Crows";
+
+    assertThat(linesOf(report("text/html", html)))
+        .containsExactly("Report", "Kites", "Owls", "Wrens", "Jays", "Rooks", "Crows", "End");
+  }
+
+  @Test
+  void insertedDocxFileCanReuseTheIdsOfTheOuterOne() throws Exception {
+    String inner = Files.readString(report("text/plain", "Kites"), StandardCharsets.ISO_8859_1);
+
+    assertThat(linesOf(docxOf("", REPORT.replace("End", "Last"), UNKNOWN_TYPE, inner)))
+        .containsExactly("Report", "Report", "Kites", "End", "Last");
   }
 
   @ParameterizedTest
@@ -201,12 +287,34 @@ final class DocumentWorkerTest {
         "{\\rtf1\\ansi{\\fonttbl{\\f0 Arial;}}{\\info{\\title Draft}}\\u82?ed {\\b kites} hover}",
         "{\\rtf1{\\stylesheet{{\\*\\key}Normal;}}{\\info{\\title Draft}}{\\b Red} kites \\pard hover}",
         "{\\rtf1{\\mmathPr}{\\info{\\title Draft}}\\plain Red kites hover}",
+        "{\\rtf1{\\fonttbl}{\\revtbl{Ann;}}{\\pgdsctbl{Standard;}}{\\author Ann}\\pard Red kites hover}",
         "{\\rtf1\\pard Red{\\*\\footnote kites} hover}",
+        "{\\rtf1\\pard Red{{\\*\\footnote kites}} hover}",
         "{\\rtf1\\pard Red{\\footnote kites} hover}"
       })
   void rtfFileKeepsItsFirstWordsAndItsFootnotes(String content) throws Exception {
     assertThat(linesOf(Files.writeString(directory.resolve("a.rtf"), content)))
         .containsExactly("Red kites hover");
+    assertThat(linesOf(Files.writeString(directory.resolve("a.doc"), content)))
+        .containsExactly("Red kites hover");
+    assertThat(linesOf(report("application/rtf", content)))
+        .containsExactly("Report", "Red kites hover", "End");
+  }
+
+  @Test
+  void rtfFileIsReadInBlocks() throws Exception {
+    AtomicInteger singleReads = new AtomicInteger();
+    InputStream file =
+        new ByteArrayInputStream(new byte[200_000]) {
+          @Override
+          public synchronized int read() {
+            singleReads.incrementAndGet();
+            return super.read();
+          }
+        };
+
+    assertThat(RtfInput.of(file).transferTo(OutputStream.nullOutputStream())).isEqualTo(200_000);
+    assertThat(singleReads).hasValue(0);
   }
 
   @Test
@@ -224,24 +332,32 @@ final class DocumentWorkerTest {
         "a.xhtml",
         """
         <html xmlns="http://www.w3.org/1999/xhtml"><body><style>p {}</style>\
-        <section>Kites</section><section>Owls<script>fly()</script></section></body></html>
+        <section>Kites</section><section>Owls<script>fly()</script></section>\
+        Wrens<div>Jays</div></body></html>
         """);
 
-    assertThat(linesOf(zip("a.epub", parts))).containsExactly("Kites", "Owls");
+    assertThat(linesOf(zip("a.epub", parts))).containsExactly("Kites", "Owls", "Wrens", "Jays");
   }
 
   @Test
-  void pageHeaderOfAnXlsFileHasNoCodes() throws Exception {
+  void onlyThePageHeadersOfAnXlsFileHaveCodes() throws Exception {
     Path file = directory.resolve("a.xls");
     try (HSSFWorkbook book = new HSSFWorkbook()) {
       HSSFSheet sheet = book.createSheet("Birds");
       sheet.createRow(0).createCell(0).setCellValue("&Kite");
       sheet.getHeader().setCenter("&\"Arial,Bold\"&12R&&D");
       sheet.getFooter().setRight("&P");
+      sheet.getFooter().setLeft("Census\nof Leeds&D");
+      sheet
+          .createDrawingPatriarch()
+          .createTextbox(new HSSFClientAnchor())
+          .setString(new HSSFRichTextString("AT&T trails the S&P 500"));
       book.write(file.toFile());
     }
 
-    assertThat(linesOf(file)).containsExactly("\f", "@1@Birds", "@r@&Kite", "R&D");
+    assertThat(linesOf(file))
+        .containsExactlyInAnyOrder(
+            "\f", "@1@Birds", "@r@&Kite", "R&D", "Census", "of Leeds", "AT&T trails the S&P 500");
   }
 
   @Test
