@@ -148,7 +148,8 @@ def test_the_language_chooses_the_model_of_a_new_collection(tmp_path):
 
 def test_a_dry_run_installs_nothing(server, tmp_path):
     (tmp_path / "a.txt").write_text("text")
-    assert "would install" in server.run("import", tmp_path, "--collection", "notes", "--model", "a/dry", "--dry-run").stderr
+    notes = server.run("import", tmp_path, "--collection", "notes", "--model", "a/dry", "--dry-run").stderr
+    assert "would install" in notes and "omits the vectors" in notes
     assert not any("a/dry" in path for _, path in Hub.requests)
 
 

@@ -144,6 +144,11 @@ final class SchemaOptions {
     } catch (CommandException e) {
       throw new CommandException(e.getMessage() + "; --model none searches by keywords alone", e);
     }
+    if (model == null && !modelId.name().equals(NO_MODEL)) {
+      models
+          .terminal()
+          .note("the schema omits the vectors of that model, whose dimension is not yet known");
+    }
     CollectionSchema schema = inference.schema(name, model);
     if (old == null && modelName.equals(NO_MODEL)) {
       checkMetricApplies(schema);

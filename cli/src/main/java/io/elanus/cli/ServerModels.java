@@ -166,11 +166,13 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
       terminal.note("installing the model " + target + ", which requires an admin");
       status = client.rest("models/install", request(model));
     }
+    // The server knows only the sizes of the files that it has begun.
+    long knownMb = DefaultModel.named(name).map(known -> known.sizeMb).orElse(0);
     try (Progress progress = new Progress(terminal, "downloading", "MB")) {
       while (status.path("state").asString().equals("Downloading")) {
         progress.update(
             status.path("downloadedBytes").asLong() >> 20,
-            status.path("totalBytes").asLong() >> 20);
+            Math.max(knownMb, status.path("totalBytes").asLong() >> 20));
         ApiClient.pause(POLL_INTERVAL);
         status = describe(model);
         // A load balancer may have chosen a proxy that does not know of the download.

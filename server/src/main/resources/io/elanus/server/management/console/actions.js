@@ -1,7 +1,7 @@
 // The actions on a collection. Each is one REST request, which the server authorizes like that of any other client.
 
 import * as api from './api.js';
-import {Alert, Empty, Field, html, link, useRef, useState} from './ui.js';
+import {Alert, Empty, Field, html, link, useEffect, useRef, useState} from './ui.js';
 
 /** A modal form, which Escape closes unless it `isLocked`. Its only child is a function of the function that closes it. */
 export function Dialog({title, isWide, isLocked, onSubmit, onClose, children}) {
@@ -22,9 +22,15 @@ export function Dialog({title, isWide, isLocked, onSubmit, onClose, children}) {
     </dialog>`;
 }
 
-/** A dialog that calls `run` with the values of its inputs when it is confirmed, and stays open to show a failure. */
-export function Confirmation({verb, name, title = `${verb} ${name}?`, isDestructive, run, onClose, children}) {
+/**
+ * A dialog that calls `run` with the values of its inputs when it is confirmed, and stays open to show a failure. If something that
+ * `run` needs `isMissing`, the failure is removed once it no longer is.
+ */
+export function Confirmation({verb, name, title = `${verb} ${name}?`, isDestructive, isMissing, run, onClose, children}) {
   const [{isRunning, error}, setState] = useState({});
+  useEffect(() => {
+    if (!isMissing) setState(state => ({isRunning: state.isRunning}));
+  }, [isMissing]);
   const submit = async (event, close) => {
     event.preventDefault();
     setState({isRunning: true});

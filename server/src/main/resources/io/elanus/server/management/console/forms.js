@@ -61,7 +61,7 @@ export function CreateCollection({db, session, onClose}) {
     location.assign(link('collection', {db, name: collectionName}));
   };
   return html`
-    <${Confirmation} verb="Create" title="Create a collection in ${db}" run=${run} onClose=${onClose}>
+    <${Confirmation} verb="Create" title="Create a collection in ${db}" isMissing=${model.isMissing} run=${run} onClose=${onClose}>
       <${Field} label="Name"><input name="collectionName" required autocomplete="off" /><//>
       <div class="toolbar">
         <${Field} label="Rows have">
