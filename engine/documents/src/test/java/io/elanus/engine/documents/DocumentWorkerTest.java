@@ -303,18 +303,24 @@ final class DocumentWorkerTest {
 
   @Test
   void rtfFileIsReadInBlocks() throws Exception {
-    AtomicInteger singleReads = new AtomicInteger();
+    AtomicInteger reads = new AtomicInteger();
     InputStream file =
         new ByteArrayInputStream(new byte[200_000]) {
           @Override
           public synchronized int read() {
-            singleReads.incrementAndGet();
+            reads.incrementAndGet();
             return super.read();
+          }
+
+          @Override
+          public synchronized int read(byte[] buffer, int offset, int length) {
+            reads.incrementAndGet();
+            return super.read(buffer, offset, length);
           }
         };
 
     assertThat(RtfInput.of(file).transferTo(OutputStream.nullOutputStream())).isEqualTo(200_000);
-    assertThat(singleReads).hasValue(0);
+    assertThat(reads).hasValueLessThan(100);
   }
 
   @Test
