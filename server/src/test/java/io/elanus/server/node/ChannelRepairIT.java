@@ -25,6 +25,7 @@ import io.elanus.server.config.StartupException;
 import io.elanus.server.identity.MetadataRecovery;
 import io.elanus.server.identity.StoreGuard;
 import io.elanus.server.storage.StorageBackends;
+import io.elanus.testkit.BackgroundWork;
 import io.elanus.testkit.Scale;
 import java.io.IOException;
 import java.net.URI;
@@ -69,7 +70,6 @@ final class ChannelRepairIT {
   private static final Map<String, String> SETTINGS =
       Map.of(
           "proxy.port", "0",
-          "common.http.managementPort", "0",
           "common.session.ttl", "30s",
           "rootCoord.dmlChannelNum", "1",
           "quotaAndLimits.flushRate.enabled", "false",
@@ -106,6 +106,7 @@ final class ChannelRepairIT {
   private final MetaStore meta = new MemoryMetaStore(threads.clock(), threads.timers());
   private final ObjectStore objects = new MemoryObjectStore();
   private final HttpClient client = HttpClient.newHttpClient();
+  private final BackgroundWork background = BackgroundWork.onFreePort();
   private @Nullable ClusterNode node;
 
   private static Step write(String collection, String route, long id, long tag) {
@@ -129,7 +130,7 @@ final class ChannelRepairIT {
     node =
         ClusterNode.start(
             List.of(Role.values()),
-            Settings.of(SETTINGS),
+            Settings.of(background.settings(SETTINGS)),
             Tracer.NONE,
             "memory",
             own ->
@@ -319,6 +320,8 @@ final class ChannelRepairIT {
         walObjects().stream().filter(key -> !before.contains(key)).forEach(damaged::add);
       }
     }
+    // The change of the schema returns before the segment that it has sealed is flushed.
+    background.awaitIdle();
     stop();
     if (!hasState) {
       meta.txn(Txn.delete("streaming/" + CoordConfig.DEFAULT.channels().prefix() + "_0/state"))
