@@ -103,6 +103,17 @@ final class FilterProperties {
   }
 
   @Test
+  void modelReadsTheEscapedBackslashesOfJsonStrings() {
+    TestTable table = new TestTable().field("j", DataType.JSON).row("\"a\\\\\"");
+    String filter = "j == \"a\\\\\"";
+
+    assertThat(table.select(filter)).hasSize(1);
+    assertThat(
+            new NaiveEvaluator(table.schema()).eval(table.parse(filter), table.rows().getFirst()))
+        .isTrue();
+  }
+
+  @Test
   void generatorCoversAllTypesAndOperators() {
     RandomFilters filters = new RandomFilters(new Rng(1));
     StringBuilder all = new StringBuilder();

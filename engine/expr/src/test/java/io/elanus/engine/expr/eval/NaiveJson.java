@@ -42,7 +42,8 @@ final class NaiveJson {
     }
     if (c == '"') {
       int end = text.indexOf('"', position + 1);
-      String value = text.substring(position + 1, end);
+      // The generator writes no other escape sequence.
+      String value = text.substring(position + 1, end).replace("\\\\", "\\");
       position = end + 1;
       return value;
     }
