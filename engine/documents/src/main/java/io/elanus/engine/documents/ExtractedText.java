@@ -114,9 +114,13 @@ final class ExtractedText extends DefaultHandler {
       startLine(name.charAt(1) - '0');
     } else if (kind == Line.TEXT && SECTIONS.contains(name)) {
       startLine(Line.TEXT);
-    } else if (kind == Line.TEXT && XHTMLContentHandler.ENDLINE.contains(name) && endsWithWord()) {
+    } else if (XHTMLContentHandler.ENDLINE.contains(name) && endsWithWord()) {
       // Tika writes a line feed after such a block, but none before it.
-      startLine(Line.TEXT);
+      if (kind == Line.TEXT) {
+        startLine(Line.TEXT);
+      } else {
+        append(" ");
+      }
     }
   }
 

@@ -270,6 +270,8 @@ final class DocumentWorkerTest {
 
     assertThat(linesOf(report("text/html", html)))
         .containsExactly("Report", "Kites", "Owls", "Wrens", "Jays", "Rooks", "Crows", "End");
+    assertThat(linesOf(report("text/html", "<h1>Red<div>kites</div></h1>")))
+        .containsExactly("Report", "@1@Red kites", "End");
   }
 
   @Test
