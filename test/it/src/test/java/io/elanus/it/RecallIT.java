@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Samples of the longer vectors scan their codes. The shorter ones have no codes, and enough
 /// values that a sample needs more than one slice.
 @ParameterizedClass
-@CsvSource({"8000, 64", "46000, 31"})
+@CsvSource({"8000, 64, 10", "46000, 31, 12"})
 @Timeout(300)
 @Tag("simd")
 @Tag("full")
@@ -46,20 +46,24 @@ class RecallIT {
 
   private final Random random = new Random(1);
   private final int dim;
+  private final int intrinsicDim;
   private final int[][] rows;
   private final int[][] queries;
 
-  RecallIT(int rowCount, int dim) {
+  RecallIT(int rowCount, int dim, int intrinsicDim) {
     this.dim = dim;
+    this.intrinsicDim = intrinsicDim;
     this.rows = vectors(rowCount);
     this.queries = vectors(QUERIES);
   }
 
-  /// Most of the variance lies in a few dimensions, so that one list holds some of the true hits.
+  /// Most of the variance lies in `intrinsicDim` dimensions, as many as leave about half of the
+  /// true hits in the nearest list. That share needs a margin on both sides: k-means is seeded with
+  /// the segment id, so it varies between runs, with a standard deviation of 0.06.
   private int[][] vectors(int count) {
     int[][] vectors = new int[count][dim];
     for (int[] vector : vectors) {
-      Arrays.setAll(vector, i -> random.nextInt(i < 8 ? 1000 : 10));
+      Arrays.setAll(vector, i -> random.nextInt(i < intrinsicDim ? 1000 : 10));
     }
     return vectors;
   }
