@@ -7,6 +7,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.poi.util.ReplacingInputStream;
@@ -20,7 +21,7 @@ import org.xml.sax.SAXException;
 
 /// Rewrites the constructs of an RTF file whose text Tika would drop.
 final class RtfInput {
-  private static final int MAX_HEADER_BYTES = 1 << 16;
+  private static final int FIRST_BLOCK_BYTES = 1 << 16;
 
   /// White space, or a control word other than a Unicode escape.
   private static final Pattern CONTROL = Pattern.compile("\\s+|\\\\(?!u-?\\d)([a-z]+)-?\\d* ?");
@@ -50,22 +51,42 @@ final class RtfInput {
 
   /// Returns the rewritten content of `file`, and closes that when it is closed.
   static InputStream of(InputStream file) throws IOException {
-    byte[] start =
-        endHeader(new String(file.readNBytes(MAX_HEADER_BYTES), ISO_8859_1)).getBytes(ISO_8859_1);
+    byte[] start = readStart(file).getBytes(ISO_8859_1);
     // The replacements read single bytes, and photographs make a file tens of megabytes long.
     InputStream all =
         new BufferedInputStream(new SequenceInputStream(new ByteArrayInputStream(start), file));
-    // LibreOffice marks a footnote as optional. The space separates it from the preceding word.
-    InputStream required = new ReplacingInputStream(all, "\\*\\footnote", " \\footnote");
-    return new ReplacingInputStream(required, "{\\footnote", "{ \\footnote");
+    // Tika skips a footnote that is marked as optional, as LibreOffice's are, and joins any other
+    // with the words around it. It keeps an annotation, and writes a space after it.
+    InputStream required = new ReplacingInputStream(all, "\\*\\footnote", " \\annotation");
+    return new ReplacingInputStream(required, "{\\footnote", "{ \\annotation");
+  }
+
+  /// Reads and rewrites the header, whatever its length, and at least as many bytes of the body.
+  private static String readStart(InputStream file) throws IOException {
+    String start = "";
+    while (true) {
+      int wanted = Math.max(FIRST_BLOCK_BYTES, start.length());
+      byte[] block = file.readNBytes(wanted);
+      start += new String(block, ISO_8859_1);
+      if (block.length < wanted) {
+        return endHeader(start, start.length()).orElse(start);
+      }
+      Optional<String> rewritten = endHeader(start, start.length() / 2);
+      if (rewritten.isPresent()) {
+        return rewritten.get();
+      }
+    }
   }
 
   /// Tika discards text until it has seen the format of a paragraph, which a program may omit.
-  private static String endHeader(String start) {
+  ///
+  /// @return `start` with such a format after its header, or empty if the header does not end
+  ///   before the offset `limit`
+  private static Optional<String> endHeader(String start, int limit) {
     Matcher control = CONTROL.matcher(start);
     Matcher table = TABLE.matcher(start);
     int end = 0;
-    for (int next = 1; next < start.length(); ) {
+    for (int next = 1; next < limit; ) {
       if (table.region(next, start.length()).lookingAt()) {
         next = endOfGroup(start, next);
         end = next;
@@ -77,15 +98,16 @@ final class RtfInput {
                     .matcher(start.substring(next))
                     .results()
                     .allMatch(each -> each.group(1) == null);
-        return isBody ? start.substring(0, end) + "\\pard " + start.substring(end) : start;
+        return Optional.of(
+            isBody ? start.substring(0, end) + "\\pard " + start.substring(end) : start);
       } else if ("pard".equals(control.group(1))) {
-        break;
+        return Optional.of(start);
       } else {
         next = control.end();
         end = SETTING.matcher(String.valueOf(control.group(1))).matches() ? next : end;
       }
     }
-    return start;
+    return Optional.empty();
   }
 
   /// Returns the offset after the group that opens at `offset`, or at least the length of `text`.

@@ -289,18 +289,44 @@ final class DocumentWorkerTest {
         "{\\rtf1\\ansi{\\fonttbl{\\f0 Arial;}}{\\info{\\title Draft}}\\u82?ed {\\b kites} hover}",
         "{\\rtf1{\\stylesheet{{\\*\\key}Normal;}}{\\info{\\title Draft}}{\\b Red} kites \\pard hover}",
         "{\\rtf1{\\mmathPr}{\\info{\\title Draft}}\\plain Red kites hover}",
-        "{\\rtf1{\\fonttbl}{\\revtbl{Ann;}}{\\pgdsctbl{Standard;}}{\\author Ann}\\pard Red kites hover}",
-        "{\\rtf1\\pard Red{\\*\\footnote kites} hover}",
-        "{\\rtf1\\pard Red{{\\*\\footnote kites}} hover}",
-        "{\\rtf1\\pard Red{\\footnote kites} hover}"
+        "{\\rtf1{\\fonttbl}{\\revtbl{Ann;}}{\\pgdsctbl{Standard;}}{\\author Ann}\\pard Red kites hover}"
       })
-  void rtfFileKeepsItsFirstWordsAndItsFootnotes(String content) throws Exception {
+  void rtfFileKeepsItsFirstWords(String content) throws Exception {
     assertThat(linesOf(Files.writeString(directory.resolve("a.rtf"), content)))
         .containsExactly("Red kites hover");
     assertThat(linesOf(Files.writeString(directory.resolve("a.doc"), content)))
         .containsExactly("Red kites hover");
     assertThat(linesOf(report("application/rtf", content)))
         .containsExactly("Report", "Red kites hover", "End");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "{\\rtf1\\pard Red{\\*\\footnote kites} hover}",
+        "{\\rtf1\\pard Red{{\\*\\footnote kites}} hover}",
+        "{\\rtf1\\pard Red{\\footnote kites} hover}",
+        "{\\rtf1\\pard Red {\\footnote\\pard {\\b kit}es}hover}",
+        "{\\rtf1\\pard Red {\\super{\\*\\footnote kites}}hover}"
+      })
+  void rtfFootnoteIsSeparateFromTheWordsAroundIt(String content) throws Exception {
+    assertThat(linesOf(Files.writeString(directory.resolve("a.rtf"), content)))
+        .map(line -> line.replaceAll(" +", " "))
+        .containsExactly("Red kites hover");
+    assertThat(linesOf(report("application/rtf", content)))
+        .map(line -> line.replaceAll(" +", " "))
+        .containsExactly("Report", "Red kites hover", "End");
+  }
+
+  /// With 65,520 bytes, the first block of the file ends within the start of the second table.
+  @ParameterizedTest
+  @ValueSource(ints = {40_000, 65_520, 300_000})
+  void rtfFileWithALongHeaderKeepsItsFirstWords(int tableBytes) throws Exception {
+    String colors = "{\\colortbl" + ";".repeat(tableBytes - 11) + "}";
+    String content = "{\\rtf1\\ansi" + colors + "{\\info{\\title Draft}}Red {\\b kites} hover}";
+
+    assertThat(linesOf(Files.writeString(directory.resolve("a.rtf"), content)))
+        .containsExactly("Red kites hover");
   }
 
   @Test
