@@ -10,6 +10,8 @@ import org.jsoup.nodes.Element;
 import org.jsoup.nodes.Node;
 import org.jsoup.nodes.TextNode;
 import org.jsoup.parser.Parser;
+import org.jsoup.parser.Tag;
+import org.jsoup.parser.TagSet;
 import org.jsoup.select.NodeVisitor;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +23,10 @@ final class HtmlText implements NodeVisitor {
   private static final Set<String> UNDIVIDED =
       Set.of("pre", "table", "h1", "h2", "h3", "h4", "h5", "h6");
 
+  /// The elements that a browser sets apart, although jsoup does not count them as blocks.
+  private static final Set<String> SEPARATE =
+      Set.of("br", "button", "legend", "option", "summary", "textarea");
+
   private final StringBuilder text = new StringBuilder();
   private long line = 1;
 
@@ -28,9 +34,15 @@ final class HtmlText implements NodeVisitor {
 
   static String read(Path file, String encoding) throws IOException {
     HtmlText html = new HtmlText();
-    Jsoup.parse(file, encoding, /* baseUri= */ "", Parser.htmlParser().setTrackPosition(true))
+    Jsoup.parse(file, encoding, /* baseUri= */ "", newParser().setTrackPosition(true))
         .traverse(html);
     return html.text.toString();
+  }
+
+  /// Returns a parser that accepts XHTML. In HTML, a tag such as `<script/>` stays open, and hides
+  /// the rest of the file.
+  static Parser newParser() {
+    return Parser.htmlParser().tagSet(TagSet.Html().onNewTag(tag -> tag.set(Tag.SelfClose)));
   }
 
   @Override
@@ -72,9 +84,10 @@ final class HtmlText implements NodeVisitor {
         && element.parents().stream().map(Element::normalName).noneMatch(UNDIVIDED::contains);
   }
 
-  private static boolean separates(@Nullable Node node) {
+  /// Returns whether the words of `node` are separate from those around it.
+  static boolean separates(@Nullable Node node) {
     return node instanceof Element element
-        && (element.isBlock() || element.normalName().matches("br|option|button"));
+        && (element.isBlock() || SEPARATE.contains(element.normalName()));
   }
 
   private void append(String part) {

@@ -3,7 +3,6 @@ package io.elanus.engine.documents;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
-import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.apache.tika.exception.TikaException;
@@ -18,15 +17,10 @@ import org.apache.tika.parser.AutoDetectParser;
 import org.apache.tika.parser.ErrorParser;
 import org.apache.tika.parser.ParseContext;
 import org.apache.tika.parser.Parser;
-import org.apache.tika.parser.html.DefaultHtmlMapper;
-import org.apache.tika.parser.html.HtmlMapper;
-import org.apache.tika.parser.html.JSoupParser;
 import org.apache.tika.parser.microsoft.ooxml.OOXMLParser;
 import org.apache.tika.parser.txt.TXTParser;
 import org.apache.tika.sax.BodyContentHandler;
 import org.apache.tika.sax.EmbeddedContentHandler;
-import org.jsoup.parser.Tag;
-import org.jspecify.annotations.Nullable;
 import org.xml.sax.ContentHandler;
 import org.xml.sax.SAXException;
 
@@ -44,19 +38,13 @@ final class InsertedDocuments implements EmbeddedDocumentExtractor {
   private static final Pattern OTHER_FORMAT =
       Pattern.compile("^\\{\\\\rtf|^PK\\x03\\x04|(?im:^Content-Type:\\s*multipart/related)");
 
-  private static final int MAX_SIGNATURE_BYTES = 1024;
+  /// A MIME message of any type, and Word's XML formats.
+  private static final Pattern NOT_HTML =
+      Pattern.compile(
+          "(?i)\\A(?=[\\w-]+:)(?s:.*?)(?m:^)(?:MIME-Version|Content-Transfer-Encoding):"
+              + "|<pkg:package|<w:wordDocument\\s[^>]*xmlns:w=");
 
-  /// Tika drops the tags of blocks such as `div` and `section`, which would join their words.
-  private static final HtmlMapper BLOCKS =
-      new DefaultHtmlMapper() {
-        @Override
-        public @Nullable String mapSafeElement(String name) {
-          String safe = super.mapSafeElement(name);
-          return safe == null && Tag.valueOf(name.toLowerCase(Locale.ROOT)).isBlock()
-              ? "div"
-              : safe;
-        }
-      };
+  private static final int MAX_SIGNATURE_BYTES = 1024;
 
   private final ExtractedText text;
 
@@ -67,7 +55,7 @@ final class InsertedDocuments implements EmbeddedDocumentExtractor {
   private static Parser newParser() {
     AutoDetectParser parser =
         new AutoDetectParser(
-            new JSoupParser(), RtfInput.newParser(), new OOXMLParser(), new TXTParser());
+            new InsertedHtmlParser(), RtfInput.newParser(), new OOXMLParser(), new TXTParser());
     // A web archive and Word's XML formats would count as plain text.
     Map<MediaType, Parser> parsers = new HashMap<>(parser.getParsers());
     parsers.put(MediaType.parse("message/rfc822"), ErrorParser.INSTANCE);
@@ -96,7 +84,6 @@ final class InsertedDocuments implements EmbeddedDocumentExtractor {
     if (!shouldParseEmbedded(metadata, context)) {
       return;
     }
-    context.set(HtmlMapper.class, BLOCKS);
     // Tika reads these documents after the whole body.
     String id = String.valueOf(metadata.get(TikaCoreProperties.EMBEDDED_RELATIONSHIP_ID));
     int first = text.startInsertion();
@@ -116,10 +103,13 @@ final class InsertedDocuments implements EmbeddedDocumentExtractor {
 
   /// Tika's detection takes text that starts with `Date:` for a mail, and with `P1` for an image.
   private static void trustDeclaredText(TikaInputStream content, Metadata metadata)
-      throws IOException {
+      throws IOException, TikaException {
     String declared = String.valueOf(metadata.get("Content-Type"));
     byte[] start = new byte[MAX_SIGNATURE_BYTES];
     String signature = new String(start, 0, content.peek(start), StandardCharsets.ISO_8859_1);
+    if (declared.contains("html") && NOT_HTML.matcher(signature).find()) {
+      throw new TikaException("not HTML");
+    }
     if (TEXT_TYPE.matcher(declared).lookingAt() && !OTHER_FORMAT.matcher(signature).find()) {
       metadata.set(TikaCoreProperties.CONTENT_TYPE_USER_OVERRIDE, declared);
     }

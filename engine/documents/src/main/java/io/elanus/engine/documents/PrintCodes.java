@@ -21,6 +21,9 @@ final class PrintCodes {
   private static final Pattern CODE =
       Pattern.compile("&(?:\"[^\"]*\"|\\d+|K[\\p{XDigit}+-]{6}|[A-Z&])");
 
+  /// The fields and the starts of the three sections. A format can change within a word.
+  private static final Pattern SEPARATOR = Pattern.compile("&[ACDFGLNPRTZ]");
+
   private PrintCodes() {}
 
   static void remove(Path file, List<List<Line>> sheets) {
@@ -33,10 +36,16 @@ final class PrintCodes {
     for (Line line : candidates) {
       if (headers.contains(line.text.strip())) {
         line.text =
-            Line.onOneLine(
-                CODE.matcher(line.text).replaceAll(code -> code.group().equals("&&") ? "&" : " "));
+            Line.onOneLine(CODE.matcher(line.text).replaceAll(code -> textOf(code.group())));
       }
     }
+  }
+
+  private static String textOf(String code) {
+    if (code.equals("&&")) {
+      return "&";
+    }
+    return SEPARATOR.matcher(code).matches() ? " " : "";
   }
 
   private static Set<String> readHeadersAndFooters(Path file) {

@@ -122,7 +122,8 @@ final class SidewaysText {
             for (List<TextPosition> characters : getCharactersByArticle()) {
               for (int i = 0; i < characters.size(); i++) {
                 writeString(i == 0 ? "\n" : separator(characters.get(i - 1), characters.get(i)));
-                writeString(characters.get(i).getUnicode());
+                // The letters of a ligature are in reading order, and its line is reversed later.
+                writeString(characters.get(i).getVisuallyOrderedUnicode());
               }
             }
           }

@@ -139,7 +139,7 @@ final class DocumentWorkerTest {
   }
 
   /// Returns a page with sideways lines in 10-point Courier, which has the letters of Hebrew at the
-  /// codes of `a` to `d`.
+  /// codes of `a` to `d`, and at `e` one glyph for a letter with its vowel point.
   private Path sidewaysPdf(String... lines) throws IOException {
     String text =
         "BT /F 10 Tf 12 TL 0 1 -1 0 300 100 Tm (%s) Tj ET"
@@ -151,15 +151,15 @@ final class DocumentWorkerTest {
         2 0 obj << /Type /Pages /Kids [3 0 R] /Count 1 >> endobj
         3 0 obj << /Type /Page /Parent 2 0 R /MediaBox [0 0 595 842] /Contents 5 0 R
           /Resources << /Font << /F 4 0 R >> >> >> endobj
-        4 0 obj << /Type /Font /Subtype /Type1 /BaseFont /Courier /FirstChar 32 /LastChar 100 /Widths [%s]
-          /Encoding << /Differences [97 /uni05E9 /uni05DC /uni05D5 /uni05DD] >> >> endobj
+        4 0 obj << /Type /Font /Subtype /Type1 /BaseFont /Courier /FirstChar 32 /LastChar 101 /Widths [%s]
+          /Encoding << /Differences [97 /uni05E9 /uni05DC /uni05D5 /uni05DD /lamedholam] >> >> endobj
         5 0 obj << /Length %d >> stream
         %s
         endstream endobj
         trailer << /Root 1 0 R >>
         %%%%EOF
         """
-            .formatted("600 ".repeat(69), text.length(), text);
+            .formatted("600 ".repeat(70), text.length(), text);
     return Files.writeString(directory.resolve("a.pdf"), content);
   }
 
@@ -172,6 +172,11 @@ final class DocumentWorkerTest {
   @Test
   void sidewaysTextIsReadFromRightToLeftIfItsScriptIs() throws Exception {
     assertThat(linesOf(sidewaysPdf("120 dcba"))).contains("שלום 120").doesNotContain("120 םולש");
+  }
+
+  @Test
+  void sidewaysGlyphKeepsTheOrderOfItsCharacters() throws Exception {
+    assertThat(linesOf(sidewaysPdf("120 dcea"))).contains("של\u05b9ום 120");
   }
 
   @Test
@@ -266,12 +271,52 @@ final class DocumentWorkerTest {
   @Test
   void blocksOfInsertedHtmlAreSeparate() throws Exception {
     String html =
-        "Kites<div class='page'>O<b>w</b>ls</div><section>Wrens</section><main>Jays</main>Rooks<p>Crows";
+        "Kites<div class='page'>O<b>w</b>l<script>a</script>s</div><section>Wrens</section><main>Jays</main>Rooks<p>Crows";
 
     assertThat(linesOf(report("text/html", html)))
         .containsExactly("Report", "Kites", "Owls", "Wrens", "Jays", "Rooks", "Crows", "End");
     assertThat(linesOf(report("text/html", "<h1>Red<div>kites</div></h1>")))
         .containsExactly("Report", "@1@Red kites", "End");
+  }
+
+  @Test
+  void insertedHtmlCanLeaveItsBlocksOpen() throws Exception {
+    assertThat(linesOf(report("text/html", "<div>Kites".repeat(150))))
+        .filteredOn("Kites"::equals)
+        .hasSize(150);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "<details><summary>Red</summary>kites</details>",
+        "<fieldset><legend>Red</legend>kites</fieldset>",
+        "<button>Red</button><button>kites</button>",
+        "<textarea>Red</textarea>kites",
+        "<head><title/><script src='a.js'/><style/></head><body>Red kites</body>",
+        "<h2/>Red kites",
+        "<!--[if gte mso 9]><xml><w:WordDocument></w:WordDocument></xml><![endif]-->Red kites"
+      })
+  void htmlHasTheSameWordsInAFileAndInADocxFile(String html) throws Exception {
+    List<String> file = linesOf(Files.writeString(directory.resolve("a.xhtml"), html));
+    List<String> inserted = linesOf(report("application/xhtml+xml", html));
+
+    assertThat(String.join(" ", file).replaceAll(".*@[1-6]@@0@|@0@", "").strip())
+        .isEqualTo("Red kites");
+    assertThat(String.join(" ", inserted)).isEqualTo("Report Red kites End");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "Content-Type: text/html\nMIME-Version: 1.0\nContent-Transfer-Encoding: base64\n\nS2l0ZXM=",
+        "From: <Ann>\r\nContent-Transfer-Encoding: quoted-printable\r\n\r\n<p>Ki=\r\ntes</p>",
+        "<?xml version='1.0'?><pkg:package><w:p>Red</w:p><w:p>kites</w:p></pkg:package>",
+        "<?xml version='1.0'?><w:wordDocument xmlns:w='w'><w:p>Red</w:p><w:p>kites</w:p></w:wordDocument>"
+      })
+  void otherFormatThatIsDeclaredAsHtmlIsRejected(String content) {
+    assertThatThrownBy(() -> linesOf(report("text/html", content)))
+        .hasStackTraceContaining("save it again in Word");
   }
 
   @Test
@@ -381,7 +426,7 @@ final class DocumentWorkerTest {
       sheet.createRow(0).createCell(0).setCellValue("&Kite");
       sheet.getHeader().setCenter("&\"Arial,Bold\"&12R&&D");
       sheet.getFooter().setRight("&P");
-      sheet.getFooter().setLeft("Census\nof Leeds&D");
+      sheet.getFooter().setLeft("&BC&Bensus\nof Leeds&D");
       sheet
           .createDrawingPatriarch()
           .createTextbox(new HSSFClientAnchor())
