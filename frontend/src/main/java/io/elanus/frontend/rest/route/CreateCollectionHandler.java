@@ -12,8 +12,10 @@ import io.elanus.frontend.rest.convert.RestIndexParams;
 import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.frontend.rest.convert.RestReadOptions;
 import io.elanus.frontend.rest.convert.RestSchemas;
+import io.elanus.role.proxy.api.DdlDescriptor;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
+import io.elanus.wire.access.Caller;
 import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
@@ -26,8 +28,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /// Handles `/collections/create`. Creates the collection from a schema or by [QuickSetup]; if there
-/// are indexes, creates them and loads the collection. As in Milvus, the steps are not atomic: the
-/// collection remains if an index fails.
+/// are indexes, creates them and loads the collection. As in Milvus, each step requires its own
+/// privilege, and the steps are not atomic: the collection remains if an index fails.
 ///
 /// Thread-safe.
 final class CreateCollectionHandler implements RouteHandler {
@@ -79,15 +81,21 @@ final class CreateCollectionHandler implements RouteHandler {
     CompletableFuture<CatalogService.DdlResponse> done =
         proxy.ddl(call.context(), createRequest(call, schema));
     for (DdlRequest.CreateIndex index : indexes) {
-      done = done.thenCompose(_ -> proxy.ddl(call.context(), index));
+      done = done.thenCompose(_ -> runStep(call, index));
     }
     if (!indexes.isEmpty()) {
       DdlRequest load =
           new DdlRequest.Load(
               call.database(), name, /* partitions= */ List.of(), /* replicas= */ 0, List.of());
-      done = done.thenCompose(_ -> proxy.ddl(call.context(), load));
+      done = done.thenCompose(_ -> runStep(call, load));
     }
     return done.thenApply(_ -> RestJson.empty());
+  }
+
+  /// The proxy authorizes the operation of the caller, which is otherwise that of the route.
+  private CompletableFuture<CatalogService.DdlResponse> runStep(RestCall call, DdlRequest step) {
+    Caller caller = call.context().caller().performing(DdlDescriptor.of(step).operation());
+    return proxy.ddl(call.context().withCaller(caller), step);
   }
 
   private static DdlRequest createRequest(RestCall call, CollectionSchema schema) {

@@ -375,6 +375,28 @@ class AuthorizationIT {
     ok(user, "collections/replace", replace);
   }
 
+  /// A creation succeeds if the same collection exists, so its other steps reach `prices` too.
+  @Test
+  void eachStepOfACreationRequiresItsOwnPrivilege() {
+    String db = "creating";
+    String user = scene(db, "DatabaseAdmin *");
+    String prices = in(db, "prices");
+    String mine = in(db, "mine");
+    ok(ROOT, "collections/release", prices);
+
+    assertDenied(user, "collections/create", prices + ",'dimension':2");
+    assertDenied(user, "collections/create", mine + ",'dimension':2");
+    assertThat(ok(ROOT, "indexes/list", mine)).contains("[]");
+    grant(db, "CreateIndex *");
+    assertThat(post(user, "", "collections/create", prices + ",'dimension':2").body())
+        .contains("PrivilegeLoad: permission deny");
+    grant(db, "Load mine");
+    ok(user, "collections/create", mine + ",'dimension':2");
+
+    assertThat(ok(ROOT, "collections/get_load_state", prices)).contains("LoadStateNotLoad");
+    assertThat(ok(ROOT, "collections/get_load_state", mine)).doesNotContain("LoadStateNotLoad");
+  }
+
   @Test
   void renameOpensNoMoreThanACopyWould() {
     String db = "renaming";

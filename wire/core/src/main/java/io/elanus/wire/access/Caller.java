@@ -80,6 +80,12 @@ public final class Caller {
 
   /// Returns the same caller without bindings, to authorize a request from scratch.
   public Caller unbound() {
-    return new Caller(user, operation, database, account());
+    return performing(operation);
+  }
+
+  /// Returns the same user without bindings, for a step of the request that requires the privilege
+  /// of another operation.
+  public Caller performing(Operation step) {
+    return new Caller(user, step, database, account());
   }
 }
