@@ -735,6 +735,27 @@ def test_json_lines_other_encodings_and_unusable_files(page, table):
                                       {"id": 3, "text": "Привет, мир", "column_1": 0}, last]
 
 
+def test_an_upload_stops_when_another_client_inserts_the_same_keys(page, table):
+    # The other client inserts the first batch after the page has found its keys absent.
+    page.evaluate("""() => {
+        const original = fetch;
+        let hasRaced = false;
+        window.fetch = async (path, options) => {
+            if (path.endsWith('/insert') && !hasRaced) {
+                hasRaced = true;
+                await original(path, {...options, headers: {...options.headers, 'Idempotency-Key': 'other'}});
+            }
+            return original(path, options);
+        };
+    }""")
+    dialog = choose_file(page, "a.csv", "\n".join(["id,text", *(f"{i},row" for i in range(600))]))
+    press(dialog, "Add 600 rows")
+    expect(dialog.get_by_role("alert")).to_contain_text("lines 2–501 now have 500 duplicates")
+    expect_outcomes(page, "Stored: 500 rows, lines 2–501", "Not stored yet: 100 rows, lines 502–601")
+    press(dialog, "Continue with 100 rows")
+    expect_outcomes(page, "Stored: 600 rows, lines 2–601")
+
+
 @pytest.mark.parametrize("table", [True], indirect=True)
 def test_a_lost_response_and_a_stop_duplicate_no_row(page, table):
     expect(choose_file(page, "a.csv", "text,other\na,b").get_by_role("alert")).to_contain_text('no field "other"')

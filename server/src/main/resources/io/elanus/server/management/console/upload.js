@@ -52,6 +52,7 @@ export class Upload {
     for (const batch of this.#batches()) {
       if (this.#isStopped) return;
       await exclusively(async () => this.#insert(await this.#without(batch, 'existing')));
+      await this.#requireUniqueKeys(batch.filter(row => row.state === 'stored'));
     }
   }
 
@@ -87,6 +88,16 @@ export class Upload {
     const keys = new Set(found.map(row => String(row[name])));
     this.#mark(rows.filter(row => keys.has(row.key)), state);
     return rows.filter(row => !keys.has(row.key));
+  }
+
+  /** A collection without a conflict policy accepts a key that another client has inserted since it was found absent. */
+  async #requireUniqueKeys(rows) {
+    if (!this.hasKeys || rows.length === 0) return;
+    const [counted] = await api.queryKeys(this.#db, this.#collection, rows.map(row => row.key), {outputFields: ['count(*)']});
+    const duplicates = counted['count(*)'] - rows.length;
+    if (duplicates <= 0) return;
+    throw new Error(`Another client has inserted the same primary keys, so the rows of lines ${rows[0].line}–${rows.at(-1).lastLine} now have `
+      + `${duplicates} duplicate${duplicates === 1 ? '' : 's'}. Delete these rows, and add the file again when that client has finished.`);
   }
 
   /** Halves a batch that the server finds invalid, until it has found the rows at fault. */
