@@ -398,6 +398,20 @@ class AuthorizationIT {
   }
 
   @Test
+  void replacingAnIndexRequiresThePrivilegeToDropIt() {
+    String db = "indexing";
+    String user = scene(db, "CreateIndex prices");
+    String replace =
+        in(db, "prices")
+            + ",'indexParams':[{'fieldName':'vector','indexName':'vector','metricType':'COSINE',"
+            + "'indexType':'FLAT','params':{'elanus.replace':true}}]";
+
+    assertDenied(user, "indexes/create", replace);
+    grant(db, "DropIndex prices");
+    ok(user, "indexes/create", replace);
+  }
+
+  @Test
   void renameOpensNoMoreThanACopyWould() {
     String db = "renaming";
     String user = scene(db, "RenameCollection * *", "CollectionAdmin mine");

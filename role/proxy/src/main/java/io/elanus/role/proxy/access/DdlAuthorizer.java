@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.ErrorReason;
 import io.elanus.base.loop.Futures;
 import io.elanus.role.proxy.api.DdlDescriptor;
+import io.elanus.role.proxy.validation.IndexParamsResolver;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.access.Privileges;
@@ -74,6 +75,7 @@ public record DdlAuthorizer(
       case DdlRequest.AlterDatabase r ->
           authorizer.requireDatabase(context, r.name(), "AlterDatabase");
       case DdlRequest.CreateCollection r -> requireCreateIn(context, r.database());
+      case DdlRequest.CreateIndex r -> authorizeIndex(context, r);
       case DdlRequest.RenameCollection r -> authorizeRename(context, r);
       case DdlRequest.ReplaceCollection r -> authorizeReplace(context, r);
       case DdlRequest.CreateAlias r ->
@@ -105,6 +107,19 @@ public record DdlAuthorizer(
 
   private CompletableFuture<Void> requireCreateIn(CallContext context, String database) {
     return authorizer.requireDatabase(context, database, CREATE_COLLECTION);
+  }
+
+  /// A replacement discards the current index.
+  private CompletableFuture<Void> authorizeIndex(
+      CallContext context, DdlRequest.CreateIndex request) {
+    String database = request.database();
+    return authorizer
+        .requireCollection(context, database, request.collection())
+        .thenCompose(_ ->
+            IndexParamsResolver.asksToReplace(request.userParams())
+                ? authorizer.requireAlso(
+                    context, Operation.DROP_INDEX, database, request.collection())
+                : Futures.done());
   }
 
   private CompletableFuture<Void> authorizeAlias(
