@@ -337,30 +337,28 @@ final class DocumentWorkerTest {
         "{\\rtf1{\\fonttbl}{\\revtbl{Ann;}}{\\pgdsctbl{Standard;}}{\\author Ann}\\pard Red kites hover}"
       })
   void rtfFileKeepsItsFirstWords(String content) throws Exception {
-    assertThat(linesOf(Files.writeString(directory.resolve("a.rtf"), content)))
-        .containsExactly("Red kites hover");
-    assertThat(linesOf(Files.writeString(directory.resolve("a.doc"), content)))
-        .containsExactly("Red kites hover");
-    assertThat(linesOf(report("application/rtf", content)))
-        .containsExactly("Report", "Red kites hover", "End");
+    assertRtfText(content, "Red kites hover");
   }
 
+  /// A footnote gets a space on each side, also where the file has one.
   @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "{\\rtf1\\pard Red{\\*\\footnote kites} hover}",
-        "{\\rtf1\\pard Red{{\\*\\footnote kites}} hover}",
-        "{\\rtf1\\pard Red{\\footnote kites} hover}",
-        "{\\rtf1\\pard Red {\\footnote\\pard {\\b kit}es}hover}",
-        "{\\rtf1\\pard Red {\\super{\\*\\footnote kites}}hover}"
-      })
-  void rtfFootnoteIsSeparateFromTheWordsAroundIt(String content) throws Exception {
+  @CsvSource({
+    "{\\rtf1\\pard Red{\\*\\footnote kites} hover}, Red kites  hover",
+    "{\\rtf1\\pard Red{{\\*\\footnote kites}} hover}, Red kites  hover",
+    "{\\rtf1\\pard Red{\\footnote kites} hover}, Red kites  hover",
+    "{\\rtf1\\pard Red {\\footnote\\pard {\\b kit}es}hover}, Red  kites hover",
+    "{\\rtf1\\pard Red {\\super{\\*\\footnote kites}}hover}, Red  kites hover"
+  })
+  void rtfFootnoteIsSeparateFromTheWordsAroundIt(String content, String text) throws Exception {
+    assertRtfText(content, text);
+  }
+
+  private void assertRtfText(String content, String text) throws Exception {
     assertThat(linesOf(Files.writeString(directory.resolve("a.rtf"), content)))
-        .map(line -> line.replaceAll(" +", " "))
-        .containsExactly("Red kites hover");
-    assertThat(linesOf(report("application/rtf", content)))
-        .map(line -> line.replaceAll(" +", " "))
-        .containsExactly("Report", "Red kites hover", "End");
+        .containsExactly(text);
+    assertThat(linesOf(Files.writeString(directory.resolve("a.doc"), content)))
+        .containsExactly(text);
+    assertThat(linesOf(report("application/rtf", content))).containsExactly("Report", text, "End");
   }
 
   /// With 65,520 bytes, the first block of the file ends within the start of the second table.
@@ -370,8 +368,7 @@ final class DocumentWorkerTest {
     String colors = "{\\colortbl" + ";".repeat(tableBytes - 11) + "}";
     String content = "{\\rtf1\\ansi" + colors + "{\\info{\\title Draft}}Red {\\b kites} hover}";
 
-    assertThat(linesOf(Files.writeString(directory.resolve("a.rtf"), content)))
-        .containsExactly("Red kites hover");
+    assertRtfText(content, "Red kites hover");
   }
 
   @Test
