@@ -19,6 +19,9 @@ import java.util.function.Supplier;
 /// - The heap has grown by half under the serial collector, which would fill the old generation
 ///   with dead request buffers up to the maximum heap size.
 ///
+/// The serial collector stops the server for a tenth of a second to do so. While reads are being
+/// served, it is therefore asked only once half of the maximum heap size is committed.
+///
 /// Growth is measured from the smallest size since the previous request, so the collections cost
 /// time in proportion to allocation, and none while the server is idle.
 ///
@@ -50,6 +53,8 @@ final class HeapTrimmer {
   interface Heap {
     long committedBytes();
 
+    long maxBytes();
+
     /// Returns the bytes allocated since the start of the process.
     long allocatedBytes();
 
@@ -73,6 +78,9 @@ final class HeapTrimmer {
   private long checks;
   private long readsBeforePeriod;
   private long settleAtCheck;
+
+  /// Whether the last period had more than a few reads.
+  private boolean isServing;
 
   /// The smallest committed size since the server last settled.
   private long settledBytes;
@@ -122,6 +130,8 @@ final class HeapTrimmer {
       heap.collectTightly();
       floorBytes = heap.committedBytes();
       settledBytes = floorBytes;
+    } else if (isServing && committed < heap.maxBytes() / 2 && heap.growsBeforeCollecting()) {
+      return;
     } else if (quiet
         ? growth >= Math.max(MIN_QUIET_GROWTH_BYTES, floorBytes / 4)
         : growth >= Math.max(MIN_BUSY_GROWTH_BYTES, floorBytes / 2)
@@ -134,7 +144,7 @@ final class HeapTrimmer {
   /// Records a period, and returns whether the server has settled with memory to return.
   private boolean hasSettled(long periodBytes, long committed) {
     NodeActivity now = activity.get();
-    boolean isServing = now.reads() - readsBeforePeriod > MAX_SETTLED_READS;
+    isServing = now.reads() - readsBeforePeriod > MAX_SETTLED_READS;
     readsBeforePeriod = now.reads();
     peakShards = Math.max(peakShards, now.openShards());
     // The periodic tasks of thousands of collections alone keep a server from being quiet.
@@ -166,6 +176,11 @@ final class HeapTrimmer {
     @Override
     public long committedBytes() {
       return Runtime.getRuntime().totalMemory();
+    }
+
+    @Override
+    public long maxBytes() {
+      return Runtime.getRuntime().maxMemory();
     }
 
     @Override

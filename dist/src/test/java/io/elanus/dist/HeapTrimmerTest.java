@@ -30,6 +30,11 @@ class HeapTrimmerTest {
     }
 
     @Override
+    public long maxBytes() {
+      return 512 << 20;
+    }
+
+    @Override
     public long allocatedBytes() {
       return allocatedMb << 20;
     }
@@ -80,6 +85,23 @@ class HeapTrimmerTest {
     }
 
     assertThat(heap.collections).isEqualTo(10);
+  }
+
+  @Test
+  void sparesSearchesThePausesOfTheSerialCollectorWhileTheHeapHasRoom() {
+    heap.serial = true;
+    reads += 50;
+    pass(/* periods= */ 1, /* allocatedMb= */ 30);
+    heap.committedMb = 250;
+    for (int allocatedMb : new int[] {500, 1}) {
+      reads += 50;
+      pass(/* periods= */ 1, allocatedMb);
+    }
+    assertThat(heap.collections).isZero();
+
+    heap.committedMb = 260;
+    trimmer.check();
+    assertThat(heap.collections).isEqualTo(1);
   }
 
   @Test

@@ -250,14 +250,14 @@ class LauncherTest {
   @ParameterizedTest
   @CsvSource({
     "-XX:MaxRAM=64g -XX:ActiveProcessorCount=16, '', G1",
-    "-XX:MaxRAM=8g -XX:ActiveProcessorCount=4, '', G1",
-    "-XX:MaxRAM=64g -XX:ActiveProcessorCount=2, '', Serial",
-    "-XX:MaxRAM=4g -XX:ActiveProcessorCount=16, '', Serial",
-    "-XX:MaxRAM=4g -XX:ActiveProcessorCount=16 -XX:MaxRAMPercentage=75, '', G1",
+    "-XX:MaxRAM=4g -XX:ActiveProcessorCount=2, '', G1",
+    "-XX:MaxRAM=64g -XX:ActiveProcessorCount=1, '', Serial",
+    "-XX:MaxRAM=2g -XX:ActiveProcessorCount=16, '', Serial",
+    "-XX:MaxRAM=2g -XX:ActiveProcessorCount=16 -XX:MaxRAMPercentage=75, '', G1",
     "-XX:MaxRAM=64g -XX:ActiveProcessorCount=16 -Xmx512m, '', Serial",
-    "-XX:MaxRAM=64g -XX:ActiveProcessorCount=16, 2048, Serial",
-    "-XX:MaxRAM=4g -XX:ActiveProcessorCount=16, 4096, G1",
-    "-XX:ActiveProcessorCount=16 -Xmx4g, 2048, G1",
+    "-XX:MaxRAM=64g -XX:ActiveProcessorCount=16, 1024, Serial",
+    "-XX:MaxRAM=2g -XX:ActiveProcessorCount=16, 2048, G1",
+    "-XX:ActiveProcessorCount=16 -Xmx4g, 1024, G1",
     "-XX:MaxRAM=64g -XX:ActiveProcessorCount=16 -XX:+UseSerialGC, '', Serial",
     "-XX:MaxRAM=1g -XX:+UseZGC, '', Z",
   })

@@ -14,8 +14,8 @@ final class ServerHeap {
   /// The server rejects a smaller budget with an explanation, for which it needs a heap.
   private static final long MIN_BUDGET_MB = 256;
 
-  private static final int G1_MIN_PROCESSORS = 4;
-  private static final long G1_MIN_HEAP_BYTES = 2L << 30;
+  private static final int G1_MIN_PROCESSORS = 2;
+  private static final long G1_MIN_HEAP_BYTES = 1L << 30;
 
   private ServerHeap() {}
 
