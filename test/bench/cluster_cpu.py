@@ -144,9 +144,9 @@ def measure_searches(deployments, args):
     requests = [search_request(nq=1) for _ in range(500)]
     for deployment in deployments:
         deployment.create(NAME)
+        disable_recall_target(deployment.client, NAME)
         deployment.insert(rows)
         deployment.index("HNSW", M=16, efConstruction=100)
-        disable_recall_target(deployment.client, NAME)
         deployment.client.load_collection(NAME)
         deployment.search(itertools.islice(itertools.cycle(requests), args.warmup), clients=4)
     measure_idle(deployments)

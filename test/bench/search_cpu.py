@@ -43,8 +43,8 @@ class Build:
         client.flush("c")
         index = client.prepare_index_params()
         index.add_index("v", index_type="HNSW", metric_type="L2", params={"M": 16, "efConstruction": 100})
-        client.create_index("c", index)
         disable_recall_target(client, "c")
+        client.create_index("c", index)
         client.load_collection("c")
 
     def search(self, request):

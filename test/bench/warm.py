@@ -47,7 +47,7 @@ class Elanus:
         self.args, self.pid, self.client = args, server.pid, server.client
         if args.system == "elanus-hnsw":
             self.index = {"index_type": "HNSW", "params": {"M": 16, "efConstruction": 100}}
-            self.efforts = [{"ef": ef, RECALL_TARGET: 0} for ef in (32, 64, 128, 256)]
+            self.efforts = [{"ef": ef} for ef in (32, 64, 128, 256)]
         else:
             self.index = {"index_type": "AUTOINDEX"}
             self.efforts = [{}, *({RECALL_TARGET: target} for target in (0.9, 0.95, 0.99)),
@@ -59,7 +59,8 @@ class Elanus:
             schema.add_field("vector", DataType.FLOAT_VECTOR, dim=base.shape[1])
             index = self.client.prepare_index_params()
             index.add_index("vector", metric_type=self.args.metric, **self.index)
-            self.client.create_collection(name, schema=schema, index_params=index)
+            properties = {RECALL_TARGET: 0} if self.args.system == "elanus-hnsw" else {}
+            self.client.create_collection(name, schema=schema, index_params=index, properties=properties)
             for ids, vectors in batches(rows):
                 self.client.insert(name, [{"id": key, "vector": vector} for key, vector in zip(ids, vectors.tolist(), strict=True)])
         self.client.flush(NAME)

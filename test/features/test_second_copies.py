@@ -33,7 +33,7 @@ def server(tmp_path_factory):
             contextlib.closing(MilvusClient(server.uri)) as server.client:
         client = server.client
         schema = client.create_schema().add_field("id", DataType.INT64, is_primary=True).add_field("g", DataType.INT64)
-        # Without automatic merges, a flushed segment lasts, and so gets second copies.
+        # Without automatic merges, the segments stay apart.
         client.create_collection(NAME, schema=schema.add_field("v", DataType.FLOAT_VECTOR, dim=DIM), consistency_level="Strong",
                                  index_params=client.prepare_index_params("v", index_type="AUTOINDEX", metric_type="L2"),
                                  properties={"collection.autocompaction.enabled": False})

@@ -3,7 +3,7 @@ import shutil
 
 import pytest
 
-from harness.operations import NEXT_RELEASE, WEST, create, flush, keys_of, offline, refusal, restart
+from harness.operations import LATEST_VERSION, NEXT_RELEASE, WEST, create, flush, keys_of, offline, refusal, restart
 from harness.server import standalone
 
 KEYS = [1, 2, 3]
@@ -61,7 +61,7 @@ def test_a_secondary_is_upgraded_first_and_the_previous_release_is_refused(tmp_p
         refused = primary.run("upgrade", "--yes", status=1).stderr
         assert "run 'elanus upgrade' on it first" in refused and "invalid parameter" not in refused
         for each in secondary, primary:
-            assert "Raised the cluster version from 7 to" in each.run("upgrade", "--yes").stdout
+            assert f"Raised the cluster version from {LATEST_VERSION} to" in each.run("upgrade", "--yes").stdout
         assert "Raised" not in primary.run("upgrade", "--yes").stdout
         primary.kill()
         primary.command.remove(f"--set={NEXT_RELEASE}")

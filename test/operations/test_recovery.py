@@ -8,7 +8,7 @@ import time
 import pytest
 
 from harness import LONG, CallFailed, rest
-from harness.operations import NEXT_RELEASE, WEST, await_replication, create, flush, keys_of, restart, segments
+from harness.operations import LATEST_VERSION, NEXT_RELEASE, WEST, await_replication, create, flush, keys_of, restart, segments
 from harness.process import wait_for
 from harness.server import simd_environment, standalone
 
@@ -73,7 +73,7 @@ def test_secondaries_are_upgraded_first_and_follow_an_undrop(tmp_path):
             server.command.append(f"--set={NEXT_RELEASE}")
             restart(server)
         assert "run 'elanus upgrade' on it first" in primary.run("upgrade", "--yes", status=1).stderr
-        assert (primary.data / "FORMAT").read_text() == "7\n"
+        assert (primary.data / "FORMAT").read_text() == f"{LATEST_VERSION}\n"
         for server in secondary, primary:
             server.run("upgrade", "--yes")
         assert (primary.data / "FORMAT").read_text() == "9999\n"

@@ -1,10 +1,13 @@
 """Steps that the tests of backups, repairs and replication share."""
 import os
+import re
 import subprocess
 
-from harness import ELANUS, CallFailed
+from harness import ELANUS, ROOT, CallFailed
 from harness.process import wait_for
 
+CLUSTER_VERSIONS = (ROOT / "wire/core/src/main/java/io/elanus/wire/meta/ClusterVersion.java").read_text()
+LATEST_VERSION = int(re.findall(r"LATEST = (\d+);", CLUSTER_VERSIONS)[0])
 # Makes a server act as a later release, which can raise the cluster version to one that only tests have.
 NEXT_RELEASE = "elanus.test.unreleasedClusterVersion=true"
 WEST = "msgChannel.chanNamePrefix.cluster=west"  # A secondary needs another name than its primary.

@@ -46,3 +46,17 @@ def call(uri, route, body, headers=None, timeout=TIMEOUT_SECONDS):
     if response["code"] != 0:
         raise CallFailed(f"{route}: error {response['code']}: {response['message']}")
     return response["data"]
+
+
+def explain(uri: str, **search: object) -> dict:
+    """Runs a search and returns the root of its steps. Raises CallFailed unless it succeeds."""
+    response = post(uri, "entities/search", search | {"explain": True})
+    if response["code"] != 0:
+        raise CallFailed(f"entities/search: error {response['code']}: {response['message']}")
+    return response["explain"]
+
+
+def sealed_steps(step: dict) -> list[dict]:
+    """Returns the steps of the sealed segments, at or below a step of `explain`."""
+    own = [step] if step.get("segment.state") == "sealed" else []
+    return own + [each for child in step.get("steps", []) for each in sealed_steps(child)]

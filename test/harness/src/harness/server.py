@@ -71,6 +71,16 @@ class Server(Process):
     def rows(self, collection, fields=("*",)):
         return self.rest("entities/query", collectionName=collection, outputFields=fields, consistencyLevel="Strong")
 
+    def pending_work(self) -> list[str]:
+        """Describes the background work that `await_idle` waits for."""
+        headers = {"Authorization": f"Bearer {self.token}"} if self.token else {}
+        request = urllib.request.Request(f"{self.management_uri}/api/v1/_cluster/pending", headers=headers)
+        try:
+            with rest.HTTP.open(request, timeout=self.call_timeout) as response:
+                return json.load(response)
+        except urllib.error.HTTPError as error:
+            raise (CallFailed if error.code >= 500 else Failure)(f"{request.full_url}: {error}") from None
+
     def await_idle(self, **polling):
         """Waits until no flush, index build, compaction, import, load, handoff or outgoing replication is pending.
 
@@ -79,17 +89,10 @@ class Server(Process):
         """
         def is_idle():
             self.require_alive()
-            try:
-                with rest.HTTP.open(request, timeout=self.call_timeout) as response:
-                    pending = json.load(response)
-            except urllib.error.HTTPError as error:
-                raise (CallFailed if error.code >= 500 else Failure)(f"{request.full_url}: {error}") from None
-            if pending != []:
+            if pending := self.pending_work():
                 raise CallFailed(pending)
             return True
 
-        headers = {"Authorization": f"Bearer {self.token}"} if self.token else {}
-        request = urllib.request.Request(f"{self.management_uri}/api/v1/_cluster/pending", headers=headers)
         wait_for(f"the background work of {self.name}", is_idle, tolerate=(CallFailed, OSError), **polling)
 
     def await_import(self, job, **polling):

@@ -46,7 +46,10 @@ def restarted_server(pid, command, uri):
 
 
 def disable_recall_target(client, collection):
-    """Makes Elanus search the named index with exactly the given `ef` or `nprobe`. Does nothing on other servers."""
+    """Makes Elanus search the named index with exactly the given `ef` or `nprobe`. Does nothing on other servers.
+
+    Call it before the index is built, which otherwise has no graph or lists until it has been built again.
+    """
     if not client.get_server_version(detail=True)["git_commit"].startswith("elanus"):
         return
     client.alter_collection_properties(collection, {RECALL_TARGET: 0})

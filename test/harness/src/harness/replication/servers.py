@@ -7,8 +7,9 @@ import re
 import grpc
 from pymilvus.grpc_gen import common_pb2, milvus_pb2_grpc
 
-from harness import ROOT, CallFailed, Failure
+from harness import CallFailed, Failure
 from harness.client import Client
+from harness.operations import CLUSTER_VERSIONS
 from harness.process import Workspace, wait_for
 from harness.server import Server
 
@@ -18,8 +19,7 @@ QUICK_START = "-XX:TieredStopAtLevel=1"
 # gRPC's default backoff would add seconds to every restart.
 CHANNEL_OPTIONS = {"grpc.initial_reconnect_backoff_ms": 100, "grpc.min_reconnect_backoff_ms": 1000,
                    "grpc.max_reconnect_backoff_ms": 200, "grpc.enable_http_proxy": 0}
-CLUSTER_VERSIONS = ROOT / "wire/core/src/main/java/io/elanus/wire/meta/ClusterVersion.java"
-PROTOCOL_VERSION = int(re.search(r"MINIMUM = (\d+);", CLUSTER_VERSIONS.read_text())[1])
+PROTOCOL_VERSION = int(re.search(r"MINIMUM = (\d+);", CLUSTER_VERSIONS)[1])
 CALL_TIMEOUT_SECONDS = 60
 
 

@@ -174,4 +174,26 @@ public final class PropertyKeys {
   public static boolean allowsInsertAutoId(Map<String, String> properties) {
     return Booleans.isTrue(properties.get(ALLOW_INSERT_AUTO_ID));
   }
+
+  /// Returns the recall target of the searches that set none: that of the collection, or else of
+  /// its database, or else of the server.
+  public static double searchRecall(
+      Map<String, String> ofCollection, Map<String, String> ofDatabase, double ofServer) {
+    Double target = tryParseRecall(ofCollection.get(SEARCH_RECALL));
+    target = target == null ? tryParseRecall(ofDatabase.get(SEARCH_RECALL)) : target;
+    return target == null ? ofServer : target;
+  }
+
+  /// Parses a recall target, or returns null unless it is 0 or from 0.5 to 1.
+  public static @Nullable Double tryParseRecall(@Nullable String text) {
+    if (text == null) {
+      return null;
+    }
+    try {
+      double value = Double.parseDouble(text);
+      return value == 0 || (value >= 0.5 && value <= 1) ? value : null;
+    } catch (NumberFormatException e) {
+      return null;
+    }
+  }
 }

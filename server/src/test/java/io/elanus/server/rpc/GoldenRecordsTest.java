@@ -21,7 +21,9 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -38,6 +40,10 @@ import tools.jackson.databind.json.JsonMapper;
 class GoldenRecordsTest {
   private static final JsonMapper JSON = JsonMapper.builder().build();
   private static final Path GOLDEN = Path.of("src/test/golden");
+
+  /// Members of internal calls that older processes send, and that no result depends on.
+  private static final Set<String> IGNORED_HINTS =
+      Set.of("DataNodeService/buildIndex request /awaitsMerge");
 
   /// The storage location and class of every stored JSON record. Classes are given by name because
   /// many are not public.
@@ -122,7 +128,9 @@ class GoldenRecordsTest {
     for (Line line : file.lines()) {
       String location = "\nline " + line.number() + ", " + line.name() + ": ";
       try {
-        losses(file.format(line), line.encoded()).forEach(loss -> losses.add(location + loss));
+        losses(file.format(line), line.encoded()).stream()
+            .filter(loss -> !IGNORED_HINTS.contains(line.name() + " " + loss))
+            .forEach(loss -> losses.add(location + loss));
       } catch (RuntimeException e) {
         losses.add(location + e);
       }
@@ -141,8 +149,8 @@ class GoldenRecordsTest {
         .isEmpty();
   }
 
-  /// A release is a heading of the changelog with a date. Its line in `releases.tsv` has its
-  /// cluster version and the digest of that version's files.
+  /// A release is a commit of main, or a heading of the changelog with a date. Its line in
+  /// `releases.tsv` has its cluster version and the digest of that version's files.
   @Test
   void releasedVersionsAreFrozen() throws Exception {
     Map<String, String[]> frozen = new HashMap<>();
@@ -173,11 +181,10 @@ class GoldenRecordsTest {
           .as("the files of version %d, which %s has frozen", version, release[0])
           .isEqualTo(release[2]);
     }
-    if (frozen.isEmpty()) {
-      assertThat(ClusterVersion.MINIMUM)
-          .as("the minimum, which rises with the latest version until the first release")
-          .isEqualTo(ClusterVersion.LATEST);
-    }
+    assertThat(frozen.values().stream().map(release -> Integer.parseInt(release[1])))
+        .as("every version but the latest is frozen")
+        .containsAll(
+            IntStream.range(ClusterVersion.MINIMUM, ClusterVersion.LATEST).boxed().toList());
   }
 
   private static String digestOf(int version) throws Exception {

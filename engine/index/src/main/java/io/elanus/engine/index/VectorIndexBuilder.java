@@ -6,12 +6,15 @@ import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.cluster.ClusteredFamily;
 import io.elanus.engine.index.vector.cluster.ClusteredIndex;
+import io.elanus.engine.index.vector.cluster.SharedLists;
 import io.elanus.engine.index.vector.dense.DenseIndex;
 import io.elanus.engine.index.vector.flat.FlatIndex;
 import io.elanus.engine.index.vector.minhash.MinHashIndex;
 import io.elanus.engine.index.vector.rabitq.ScanCodes;
 import io.elanus.engine.index.vector.sparse.SparseIndex;
+import org.jspecify.annotations.Nullable;
 
 /// Builds vector indexes. Dense columns must not contain nulls. A native or mapped column is read
 /// in place and must outlive the index; a heap column is copied to native memory where needed.
@@ -26,6 +29,22 @@ public final class VectorIndexBuilder {
   public static VectorIndex build(
       BuildParams params, MetricType metric, Column vectors, BuildContext context) {
     return IndexFamilies.of(params.type()).build(params, metric, vectors, context);
+  }
+
+  /// Builds only the clustered codes, which stand in for the type of `params`. Blocks and fails as
+  /// [#build] does.
+  ///
+  /// @param vectors numeric, with at least 32 dimensions
+  /// @param shared the lists to use if they suit the vectors, or null to train some
+  public static VectorIndex buildCodes(
+      BuildParams params,
+      MetricType metric,
+      Column vectors,
+      @Nullable SharedLists shared,
+      BuildContext context) {
+    VectorIndex built =
+        new ClusteredFamily(shared).build(BuildParams.auto(), metric, vectors, context);
+    return built instanceof ClusteredIndex codes ? codes.standingInFor(params) : built;
   }
 
   /// Adds the clustered codes with which an approximate dense index meets a recall target, whatever

@@ -4,10 +4,13 @@ import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.cluster.ClusteredCodec;
 import io.elanus.engine.index.vector.cluster.ClusteredFamily;
 import io.elanus.engine.index.vector.cluster.ClusteredIndex;
+import io.elanus.engine.index.vector.cluster.InvertedLists;
 import io.elanus.engine.index.vector.dense.DenseIndex;
 import io.elanus.engine.index.vector.spi.IndexCodec;
+import io.elanus.engine.index.vector.spi.IndexFamily;
 import io.elanus.engine.index.vector.spi.IndexFileReader;
 import io.elanus.engine.index.vector.spi.IndexFileWriter;
 import java.io.IOException;
@@ -15,6 +18,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.channels.WritableByteChannel;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Writes a vector index as one immutable file, and opens such a file for searching in place. The
 /// original vectors stay in the segment's column.
@@ -59,6 +63,14 @@ public final class VectorIndexFormat {
     return decode(new IndexFileReader(key, file, column, onCorruption));
   }
 
+  /// Opens only the shared lists of an index, which needs no column. Fails as [#open] does.
+  ///
+  /// @return null if it has none
+  public static @Nullable InvertedLists openSharedLists(String key, MemorySegment file) {
+    return ClusteredCodec.openShared(
+        new IndexFileReader(key, file, /* column= */ null, /* onLateCorruption= */ null));
+  }
+
   /// Returns whether opening the index would fetch most of it, or its column, from a remote store.
   public static boolean isFetchedWhole(MemorySegment file) {
     int kind = IndexFileReader.peekRemoteKind(file);
@@ -91,8 +103,9 @@ public final class VectorIndexFormat {
 
   private static IndexFileWriter encode(VectorIndex index) {
     VectorIndex literal = index.literal();
-    return literal == null
-        ? IndexFamilies.of(index.type()).codec().encode(index)
-        : encode(literal).append(ClusteredFamily.INSTANCE.codec().encode(index));
+    IndexFamily family =
+        index instanceof ClusteredIndex ? ClusteredFamily.INSTANCE : IndexFamilies.of(index.type());
+    IndexFileWriter file = family.codec().encode(index);
+    return literal == null ? file : encode(literal).append(file);
   }
 }

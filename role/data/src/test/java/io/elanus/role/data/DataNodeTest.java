@@ -88,7 +88,8 @@ class DataNodeTest {
                     SegmentFixture.collection(),
                     index(params),
                     INDEX_PATH,
-                    /* awaitsMerge= */ false)))
+                    /* codesOnly= */ false,
+                    /* lists= */ null)))
         .index();
   }
 
@@ -183,7 +184,8 @@ class DataNodeTest {
                         SegmentFixture.collection(),
                         index,
                         INDEX_PATH,
-                        /* awaitsMerge= */ false)))
+                        /* codesOnly= */ false,
+                        /* lists= */ null)))
             .index();
 
     assertThat(built.path()).isEqualTo(INDEX_PATH);

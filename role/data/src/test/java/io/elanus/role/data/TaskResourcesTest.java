@@ -155,7 +155,8 @@ class TaskResourcesTest {
                     SegmentFixture.collection(),
                     index,
                     OUTPUT,
-                    /* awaitsMerge= */ false)));
+                    /* codesOnly= */ false,
+                    /* lists= */ null)));
       }
     } finally {
       assertThat(budget.reservedBytes()).as(task).isZero();

@@ -7,13 +7,17 @@ import io.elanus.base.error.ErrorCode;
 /// its stored *cluster version* allows, so that all builds which support that version can share its
 /// data.
 ///
-/// A released version is frozen. Until the first release, a change of format raises [#MINIMUM]
-/// together with [#LATEST]. See docs/internals/format/README.md.
+/// A released version is frozen, so a change of format raises [#LATEST]. See
+/// docs/internals/format/README.md.
 public final class ClusterVersion {
   /// The lowest version that this build reads. Lower ones belong to development builds.
   public static final int MINIMUM = 7;
 
-  public static final int LATEST = 7;
+  /// From this version on, segments share their lists, and an index of a named type may have only
+  /// its codes.
+  public static final int SHARED_LISTS = 8;
+
+  public static final int LATEST = 8;
 
   /// The version to which tests upgrade. It has the formats of [#LATEST], and its number is so high
   /// that no release will take its data for its own.

@@ -23,7 +23,8 @@ public final class IndexVersions {
     return FIRST;
   }
 
-  /// Returns whether the files of `index` on `field` hold only clustered codes.
+  /// Returns whether the files of `index` on `field` hold only clustered codes, whatever the recall
+  /// target.
   public static boolean isClustered(IndexMeta index, FieldSchema field) {
     String type = IndexParamKeys.indexType(index.buildParams());
     return hasCodes(index, field)
@@ -42,5 +43,10 @@ public final class IndexVersions {
       case "IVF_RABITQ" -> true;
       default -> field.dim() >= MIN_CLUSTERED_DIM;
     };
+  }
+
+  /// Returns whether the codes of AUTOINDEX can serve `index` on `field`.
+  public static boolean suitsCodes(IndexMeta index, FieldSchema field) {
+    return hasCodes(index, field) && field.dim() >= MIN_CLUSTERED_DIM;
   }
 }

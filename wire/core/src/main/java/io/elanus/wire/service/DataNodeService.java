@@ -8,6 +8,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.ListsMeta;
 import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import java.util.List;
@@ -88,13 +89,35 @@ public interface DataNodeService {
   /// @param collection supplies the schema
   /// @param index the index definition
   /// @param path the object store key of the output
-  /// @param awaitsMerge whether an automatic compaction is expected to replace the segment
+  /// @param codesOnly see [SegmentIndexMeta#codesOnly]
+  /// @param lists null if the segment trains its own
   record BuildIndex(
       SegmentMeta segment,
       CollectionMeta collection,
       IndexMeta index,
       String path,
-      boolean awaitsMerge) {}
+      boolean codesOnly,
+      @Nullable ListsOffer lists) {}
+
+  /// The lists of a shard that a build uses if they suit its rows. With neither `sampled` nor
+  /// `sources`, the training has found none worth sharing.
+  ///
+  /// @param training what the result names them
+  /// @param sampled the segments on which this build trains them, if it does
+  /// @param sources otherwise, files that have them
+  /// @param inputs the files of the segments that were merged into this one, in the order of the
+  ///   merge; a path is empty if its file does not have the lists
+  record ListsOffer(
+      ListsMeta.Training training,
+      List<SegmentMeta> sampled,
+      List<SegmentIndexMeta> sources,
+      List<SegmentIndexMeta> inputs) {
+    public ListsOffer {
+      sampled = List.copyOf(sampled);
+      sources = List.copyOf(sources);
+      inputs = List.copyOf(inputs);
+    }
+  }
 
   /// The result of a build, in which `index` describes the uploaded file.
   record IndexBuilt(SegmentIndexMeta index) {}

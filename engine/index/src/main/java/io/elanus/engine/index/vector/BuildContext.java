@@ -13,15 +13,7 @@ import java.util.concurrent.Executor;
 ///   delays
 /// @param parallelism the maximum number of threads, including the calling thread
 /// @param workspace cancels the build and owns the index's memory; closing it invalidates the index
-/// @param isShortLived whether a merge will soon replace the index, so that the build omits what
-///   only makes searches cheaper
-public record BuildContext(
-    long seed, Executor executor, int parallelism, Workspace workspace, boolean isShortLived) {
-  /// Creates the context of an index that lasts.
-  public BuildContext(long seed, Executor executor, int parallelism, Workspace workspace) {
-    this(seed, executor, parallelism, workspace, /* isShortLived= */ false);
-  }
-
+public record BuildContext(long seed, Executor executor, int parallelism, Workspace workspace) {
   /// Creates a context whose memory is not charged to a budget.
   public BuildContext(long seed, Executor executor, int parallelism) {
     this(seed, executor, parallelism, Workspace.UNTRACKED);

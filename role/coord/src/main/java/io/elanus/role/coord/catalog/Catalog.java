@@ -171,6 +171,7 @@ public final class Catalog implements CatalogView {
   // Reads.
 
   /// Returns the database, or null if it does not exist.
+  @Override
   public @Nullable DatabaseMeta database(String name) {
     return databases.get(name);
   }

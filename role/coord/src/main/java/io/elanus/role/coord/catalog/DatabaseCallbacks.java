@@ -54,6 +54,7 @@ final class DatabaseCallbacks {
         () -> {
           catalog.putDatabase(meta);
           changeLoads.run();
+          notifier.notifyListeners(listener -> listener.databaseAltered(meta));
           return notifier.invalidateDatabase(meta.name());
         });
   }

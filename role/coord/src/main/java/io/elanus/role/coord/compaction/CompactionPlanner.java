@@ -107,14 +107,6 @@ final class CompactionPlanner {
     return plans;
   }
 
-  /// Returns whether [#plan] would merge the segment with others if none were busy.
-  boolean willMerge(SegmentMeta segment) {
-    return mergeableGroups(Set.of()).stream()
-        .filter(group -> group.contains(segment))
-        .flatMap(group -> packTiers(group).stream())
-        .anyMatch(bin -> bin.contains(segment));
-  }
-
   Collection<List<SegmentMeta>> mergeableGroups(Set<SegmentId> busy) {
     Map<Group, List<SegmentMeta>> groups = new TreeMap<>();
     for (SegmentMeta meta : candidates(busy)) {
@@ -257,7 +249,8 @@ final class CompactionPlanner {
     }
     return new CompactionPlan(
         inputs.getFirst().location(),
-        inputs.stream().map(SegmentMeta::id).toList(),
+        // The build of the output's indexes expects the rows of its inputs in this order.
+        inputs.stream().map(SegmentMeta::id).sorted().toList(),
         readTs,
         sortedBy,
         inputs.stream().allMatch(this::hasNoLiveRows));
@@ -269,7 +262,7 @@ final class CompactionPlanner {
   }
 
   /// Returns whether the segment is below half of the target size in both rows and bytes.
-  boolean isSmall(SegmentMeta segment) {
+  private boolean isSmall(SegmentMeta segment) {
     return segment.stats().rows() * 2L < config.targetRows()
         && segment.stats().sizeBytes() * 2 < config.targetBytes();
   }

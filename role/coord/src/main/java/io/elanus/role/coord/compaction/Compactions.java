@@ -130,7 +130,7 @@ public final class Compactions {
         new LargeSegments(
             this.deps,
             context.deps(),
-            settings.indexing().minRows(),
+            settings.indexing(),
             () -> unfinished.values().stream().flatMap(List::stream));
   }
 
@@ -296,21 +296,6 @@ public final class Compactions {
   private boolean isAutomatic(CollectionMeta collection) {
     return config.auto()
         && !Booleans.isFalse(collection.options().properties().get(PropertyKeys.AUTO_COMPACTION));
-  }
-
-  /// Returns whether an automatic merge is expected to replace a segment soon: it is fresh from a
-  /// flush, or the other inputs of its merge exist. Other small segments may stay for good.
-  public boolean awaitsMerge(CollectionMeta collection, SegmentMeta segment) {
-    if (!isAutomatic(collection)) {
-      return false;
-    }
-    CollectionId id = collection.id();
-    CompactionPlanner planner =
-        new CompactionPlanner(
-            config, segments.of(id), CompactionPlanner.Mode.AUTO, HybridTs.ZERO, collection);
-    return (segment.deletesAppliedTs().equals(HybridTs.ZERO) && planner.isSmall(segment))
-        || planner.willMerge(segment)
-        || large.willMerge(collection, planner, segment);
   }
 
   /// Returns whether the inputs of a segment keep serving even if its index build fails, because it

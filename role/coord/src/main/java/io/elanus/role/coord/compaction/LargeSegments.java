@@ -8,6 +8,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.coord.index.IndexFilePolicy;
+import io.elanus.role.coord.index.StructurePolicy;
 import io.elanus.role.coord.runner.AttemptTracker;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.DataCoordConfig;
@@ -15,7 +16,6 @@ import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.role.coord.segment.TaskAttempts;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
-import io.elanus.wire.meta.IndexVersions;
 import io.elanus.wire.meta.SegmentMeta;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +31,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Plans the merges beyond the target size, and the splits that undo them. With clustered codes,
-/// one segment of four times the rows scans about half as many codes as four segments.
+/// fewer segments divide each list into fewer pieces, and a piece that is not in memory takes a
+/// read.
 ///
 /// A segment is *large* above one and a half times the target size. A merge at least doubles each
 /// large input, so it rewrites a row at most four times. It waits for a pause in the writes unless
@@ -60,6 +61,7 @@ final class LargeSegments {
   private final CompactionDeps deps;
   private final CoordinatorDeps host;
   private final int minIndexedRows;
+  private final StructurePolicy structures;
   private final Supplier<Stream<CompactionPlan>> unfinished;
   private final long largeBytes;
 
@@ -81,11 +83,14 @@ final class LargeSegments {
   LargeSegments(
       CompactionDeps deps,
       CoordinatorDeps host,
-      int minIndexedRows,
+      DataCoordConfig.Indexing indexing,
       Supplier<Stream<CompactionPlan>> unfinished) {
     this.deps = deps;
     this.host = host;
-    this.minIndexedRows = minIndexedRows;
+    this.minIndexedRows = indexing.minRows();
+    this.structures =
+        new StructurePolicy(
+            deps.shared().catalog(), host.stores().version(), indexing.recallTarget());
     this.unfinished = unfinished;
     DataCoordConfig.Compaction config = deps.config();
     this.largeBytes = Math.max(config.targetBytes(), DEFAULTS.targetBytes()) / 2 * 3;
@@ -141,14 +146,6 @@ final class LargeSegments {
       }
     }
     return null;
-  }
-
-  /// Returns whether a merge will take the segment once its other inputs are ready.
-  boolean willMerge(CollectionMeta collection, CompactionPlanner planner, SegmentMeta segment) {
-    long maxBytes = maxBytesOf(collection);
-    return groupsOf(collection, planner).stream()
-        .filter(group -> group.contains(segment))
-        .anyMatch(group -> pack(collection, group, maxBytes).inputs.contains(segment));
   }
 
   private long maxBytesOf(CollectionMeta collection) {
@@ -322,7 +319,8 @@ final class LargeSegments {
   }
 
   private boolean hasOtherIndex(CollectionMeta collection, FieldSchema field) {
-    return indexesOf(collection, field).anyMatch(index -> !IndexVersions.isClustered(index, field));
+    return indexesOf(collection, field)
+        .anyMatch(index -> !structures.isClustered(index, collection));
   }
 
   private Stream<IndexMeta> indexesOf(CollectionMeta collection, FieldSchema field) {

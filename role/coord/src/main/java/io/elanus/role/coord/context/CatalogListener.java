@@ -2,6 +2,7 @@ package io.elanus.role.coord.context;
 
 import io.elanus.base.id.CollectionId;
 import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.PartitionMeta;
@@ -15,6 +16,9 @@ import io.elanus.wire.meta.PartitionMeta;
 /// Called on the broadcaster's event loop; must not block. An exception is logged and causes a
 /// retry.
 public interface CatalogListener {
+  /// Called after a database is created or its properties change.
+  default void databaseAltered(DatabaseMeta database) {}
+
   /// Called after a collection is created, including by a snapshot restore.
   default void collectionCreated(CollectionMeta collection) {}
 

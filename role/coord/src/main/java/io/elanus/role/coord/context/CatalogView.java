@@ -8,6 +8,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.LoadMeta;
@@ -27,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 public interface CatalogView {
   /// Returns the collection, or null if it does not exist.
   @Nullable CollectionMeta collection(CollectionId id);
+
+  /// Returns the database, or null if it does not exist.
+  @Nullable DatabaseMeta database(String name);
 
   /// Returns all collections in id order.
   List<CollectionMeta> collections();

@@ -18,6 +18,7 @@ import io.elanus.role.coord.context.SubCoordinator;
 import io.elanus.role.coord.context.Timeline;
 import io.elanus.role.coord.gc.GarbageCollector;
 import io.elanus.role.coord.index.IndexBuilds;
+import io.elanus.role.coord.index.StructurePolicy;
 import io.elanus.role.coord.runner.TaskRunner;
 import io.elanus.role.coord.scrub.OnlineRepair;
 import io.elanus.role.coord.scrub.Scrubber;
@@ -36,6 +37,7 @@ import io.elanus.role.coord.segment.SnapshotCapturer;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.role.coord.task.IdPool;
 import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.PartitionMeta;
@@ -124,6 +126,9 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     Gauge.builder("elanus_gc_held_orphans", gc, GarbageCollector::heldOrphans)
         .description("Unreferenced paths that are kept because the metadata may have lost them.")
         .register(context.deps().runtime().metrics());
+    StructurePolicy structures =
+        new StructurePolicy(
+            catalog, context.deps().stores().version(), config.indexing().recallTarget());
     this.compaction =
         new Compactions(
             deps,
@@ -134,13 +139,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
             () -> holds.unreadySegments(),
             context);
     this.indexing =
-        new IndexBuilds(
-            deps,
-            runner,
-            config.indexing(),
-            attachedListener,
-            gc::discard,
-            compaction::awaitsMerge);
+        new IndexBuilds(deps, runner, config.indexing(), attachedListener, gc::discard, structures);
     this.jobs = new CompactionJobs(context.store(), loop, segments, compaction, ids);
     this.queries =
         new SegmentQueries(catalog, segments, indexing, compaction, config.indexing().minRows());
@@ -268,10 +267,34 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     });
   }
 
-  /// Checks for compactions, because the TTL, schema or compaction setting may have changed.
+  /// Checks for compactions and builds, because the TTL, the schema, the compaction setting or the
+  /// recall target may have changed.
   @Override
   public void collectionAltered(CollectionMeta collection) {
-    postIfStarted(() -> compaction.onAltered(collection));
+    postIfStarted(() -> {
+      compaction.onAltered(collection);
+      indexing.scheduleMissing(collection.id());
+    });
+  }
+
+  @Override
+  public void databaseAltered(DatabaseMeta database) {
+    reviewIndexes(collection -> collection.owner().databaseId().equals(database.id()));
+  }
+
+  /// Rebuilds the index files that a higher cluster version improves. May be called on any thread.
+  public void onVersionRaised() {
+    reviewIndexes(_ -> true);
+  }
+
+  private void reviewIndexes(Predicate<CollectionMeta> isAffected) {
+    postIfStarted(() ->
+        catalog.collections().stream()
+            .filter(isAffected)
+            .forEach(collection -> {
+              indexing.scheduleMissing(collection.id());
+              compaction.onIndexCreated(collection.id());
+            }));
   }
 
   @Override

@@ -103,11 +103,7 @@ record SegmentQueries(
     CollectionMeta collection = requireCollection(request.collectionId());
     IndexProgress progress =
         new IndexProgress(
-            collection,
-            segments.of(collection.id()),
-            indexing,
-            compaction::failureOf,
-            minIndexedRows);
+            collection, segments.of(collection.id()), indexing, compaction::failureOf);
     return new IndexList(
         catalog.indexes(collection.id()).stream()
             .map(index -> progress.of(index, request.asOf()))

@@ -204,7 +204,10 @@ public final class RootCoord {
                 deps.runtime().clock()),
             retention,
             new VersionGate(
-                deps.stores().version(), replicator.checks(), deps.nodes().streaming())),
+                deps.stores().version(),
+                replicator.checks(),
+                deps.nodes().streaming(),
+                dataCoord::onVersionRaised)),
         deps.config(),
         this::isServing,
         replicator::fence);

@@ -14,8 +14,13 @@ import java.util.stream.Stream;
 /// (rule S-08). The version is local to a cluster, so it is not broadcast.
 ///
 /// Thread-safe.
+///
+/// @param onRaised starts the work that the previous version did not allow
 record VersionGate(
-    ClusterVersionStore stored, TopologyChecks topology, ServiceRegistry<?> members) {
+    ClusterVersionStore stored,
+    TopologyChecks topology,
+    ServiceRegistry<?> members,
+    Runnable onRaised) {
   CompletableFuture<CatalogService.VersionStatus> serve(boolean raise) {
     if (stored.current() == stored.latest()) {
       return CompletableFuture.completedFuture(status(List.of()));
@@ -38,7 +43,11 @@ record VersionGate(
           "cannot raise the cluster version: " + String.join("; ", obstacles));
     }
     // The refresh takes the work from an outdated process that has joined since the check.
-    return stored.raise().thenCompose(_ -> members.refresh()).thenApply(_ -> status(obstacles));
+    return stored
+        .raise()
+        .thenRun(onRaised)
+        .thenCompose(_ -> members.refresh())
+        .thenApply(_ -> status(obstacles));
   }
 
   private CatalogService.VersionStatus status(List<String> obstacles) {

@@ -5,6 +5,8 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.IndexId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.role.coord.runner.AttemptLog;
 import io.elanus.role.coord.runner.AttemptTracker;
@@ -22,6 +24,7 @@ import io.elanus.role.coord.segment.TaskAttempts;
 import io.elanus.role.coord.task.Coalescer;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.IndexVersions;
 import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
@@ -37,7 +40,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,7 +49,9 @@ import org.slf4j.LoggerFactory;
 /// alone, so they resume after a restart.
 ///
 /// [Retired][io.elanus.wire.meta.IndexVersions] files are *rebuilt* one at a time on nodes that
-/// have no other build. A rebuild takes no slot, and the old file serves until it is replaced.
+/// have no other build, and so are files with [outdated lists][ShardLists] or an [unused
+/// structure][StructurePolicy]. A rebuild takes no slot, and the old file serves until it is
+/// replaced.
 ///
 /// Confined to the coordinator's data loop.
 public final class IndexBuilds {
@@ -69,6 +73,8 @@ public final class IndexBuilds {
 
   private record Key(SegmentId segment, IndexId index) {}
 
+  private record Shard(VChannel vchannel, IndexId index) {}
+
   private final SchedulerDeps deps;
   private final TaskRunner runner;
   private final int minRows;
@@ -76,11 +82,15 @@ public final class IndexBuilds {
   private final TaskKind rebuilds;
   private final SegmentListener listener;
   private final Consumer<String> onFileReplaced;
-  private final BiPredicate<CollectionMeta, SegmentMeta> awaitsMerge;
+  private final StructurePolicy structures;
   private final Coalescer<CollectionId> scans;
 
   /// The unfinished builds. Has no empty maps.
   private final Map<CollectionId, Map<Key, Build>> planned = new HashMap<>();
+
+  /// The lists of the shards of each collection with unfinished builds, as of its last plan. Asking
+  /// the catalog for each build would take quadratic time.
+  private final Map<CollectionId, Map<Shard, ShardLists>> knownLists = new HashMap<>();
 
   /// The collections that need more builds than are planned.
   private final Set<CollectionId> backlogged = new HashSet<>();
@@ -89,15 +99,14 @@ public final class IndexBuilds {
   ///
   /// @param listener is notified after a successful or failed build is recorded
   /// @param onFileReplaced receives the key of a retired file once no record refers to it
-  /// @param awaitsMerge see [BuildIndex#awaitsMerge]
   public IndexBuilds(
       SchedulerDeps deps,
       TaskRunner runner,
       DataCoordConfig.Indexing config,
       SegmentListener listener,
       Consumer<String> onFileReplaced,
-      BiPredicate<CollectionMeta, SegmentMeta> awaitsMerge) {
-    this.awaitsMerge = awaitsMerge;
+      StructurePolicy structures) {
+    this.structures = structures;
     this.deps = deps;
     this.runner = runner;
     this.minRows = config.minRows();
@@ -134,6 +143,7 @@ public final class IndexBuilds {
     if (collection == null) {
       return;
     }
+    knownLists.remove(id);
     runner.cancelObsolete(id);
     List<IndexMeta> indexes = deps.catalog().indexesToBuild(id);
     int maxFiles = deps.segments().isFull(id) ? MAX_FILES_WHEN_FULL : Integer.MAX_VALUE;
@@ -146,20 +156,60 @@ public final class IndexBuilds {
       int room = maxFiles - record.meta().indexes().size();
       for (IndexMeta index : indexes) {
         TaskKind kind = kindOf(record, index, collection);
-        if (kind != null && !isAbandoned(record, index) && (kind.equals(rebuilds) || room-- > 0)) {
+        if (kind != null
+            && !isAbandoned(record, index)
+            && !awaitsTraining(record.meta(), index, collection)
+            && (IndexFilePolicy.builtIndex(record.meta(), index) != null || room-- > 0)) {
           count += submit(record, index, kind) && kind.equals(builds) ? 1 : 0;
         }
       }
     }
+    if (!planned.containsKey(id)) {
+      knownLists.remove(id);
+    }
+  }
+
+  /// Returns whether a segment lacks the file of an index, or a structure that searches ask for.
+  boolean isUnfinished(SegmentMeta segment, IndexMeta index, CollectionMeta collection) {
+    SegmentIndexMeta file = IndexFilePolicy.builtIndex(segment, index);
+    return file == null
+        ? IndexFilePolicy.isMissing(segment, index, collection, minRows)
+        : structures.lacksStructure(file, index, collection);
   }
 
   /// Returns the kind of build that a segment needs for an index, or null if it needs none.
   private @Nullable TaskKind kindOf(
       SegmentRecord record, IndexMeta index, CollectionMeta collection) {
-    if (IndexFilePolicy.isMissing(record.meta(), index, collection, minRows)) {
+    SegmentMeta segment = record.meta();
+    if (isUnfinished(segment, index, collection)) {
       return builds;
     }
-    return IndexFilePolicy.isRetired(record.meta(), index) ? rebuilds : null;
+    SegmentIndexMeta file = IndexFilePolicy.builtIndex(segment, index);
+    return file != null
+            && (IndexFilePolicy.isRetired(file, index)
+                || structures.hasUnusedStructure(file, index, collection)
+                || (structures.sharesLists(index, collection)
+                    && knownListsOf(segment, index).isOutdated(segment)))
+        ? rebuilds
+        : null;
+  }
+
+  private boolean awaitsTraining(SegmentMeta segment, IndexMeta index, CollectionMeta collection) {
+    return structures.sharesLists(index, collection)
+        && knownListsOf(segment, index).awaitsTraining(segment);
+  }
+
+  private ShardLists knownListsOf(SegmentMeta segment, IndexMeta index) {
+    return knownLists
+        .computeIfAbsent(segment.location().collectionId(), _ -> new HashMap<>())
+        .computeIfAbsent(
+            new Shard(segment.location().vchannel(), index.id()), _ -> listsOf(segment, index));
+  }
+
+  private ShardLists listsOf(SegmentMeta segment, IndexMeta index) {
+    SegmentMeta.Location location = segment.location();
+    return new ShardLists(
+        index, deps.segments().of(location.collectionId()).recordsOf(location.vchannel()), minRows);
   }
 
   private SegmentAttemptLog attemptsOf(SegmentRecord record, IndexId index) {
@@ -193,9 +243,13 @@ public final class IndexBuilds {
             runner.runWhenDue(build),
             (_, error) -> {
               own.remove(key);
-              planned.remove(id, Map.of());
-              // A build that was cancelled may be needed again, as after an undrop.
+              if (planned.remove(id, Map.of())) {
+                knownLists.remove(id);
+              }
+              // A build that was cancelled may be needed again, as after an undrop. Codes may have
+              // brought new lists, or been overtaken by a change of the recall target.
               if (error != null
+                  || build.hasCodes
                   || (backlogged.contains(id) && plannedCount(id) < MAX_PLANNED / 2)) {
                 backlogged.remove(id);
                 scheduleMissing(id);
@@ -223,6 +277,9 @@ public final class IndexBuilds {
   private final class Build extends Task<IndexBuilt> {
     private final Key key;
     private final SegmentMeta.Location location;
+
+    /// Whether an attempt was for an index that has clustered codes.
+    private boolean hasCodes;
 
     Build(TaskKind kind, AttemptLog attempts, Key key, SegmentMeta.Location location) {
       super(kind, attempts, "build index " + key.index() + " of segment " + key.segment());
@@ -260,19 +317,36 @@ public final class IndexBuilds {
       SegmentMeta segment =
           Objects.requireNonNull(deps.segments().of(id).record(key.segment())).meta();
       IndexMeta index = Objects.requireNonNull(neededIndex());
+      FieldSchema field = collection.schema().field(index.fieldId());
+      hasCodes = field != null && IndexVersions.suitsCodes(index, field);
       BuildIndex request =
-          new BuildIndex(segment, collection, index, path, awaitsMerge.test(collection, segment));
+          new BuildIndex(
+              segment,
+              collection,
+              index,
+              path,
+              structures.isCodesOnly(index, collection),
+              structures.sharesLists(index, collection)
+                  ? listsOf(segment, index).offerFor(segment, buildId)
+                  : null);
       CompletableFuture<IndexBuilt> response = node.buildIndex(context, request);
       return kind().equals(builds)
           ? response
           : response.thenApply(built -> requireCurrent(built, request));
     }
 
-    /// Fails a rebuild that an older release has run, so that it moves to another node or waits.
+    /// Fails a rebuild that would have to be repeated, so that it moves to another node or waits.
     private static IndexBuilt requireCurrent(IndexBuilt built, BuildIndex request) {
       if (IndexFilePolicy.isRetired(built.index(), request.index())) {
         throw DbException.withMessageSuffix(
             ErrorCode.SERVICE_UNAVAILABLE, "the DataNode builds a retired version of the index");
+      }
+      if (request.lists() != null
+          && built.index().lists() == null
+          && !built.index().path().isEmpty()) {
+        throw DbException.withMessageSuffix(
+            ErrorCode.SERVICE_UNAVAILABLE,
+            "the DataNode could not read or train the shard's lists");
       }
       return built;
     }
@@ -312,7 +386,7 @@ public final class IndexBuilds {
               .addKeyValue("segment", key.segment())
               .addKeyValue("index", key.index())
               .addKeyValue("rows", built.rows())
-              .log(kind().equals(builds) ? "index built" : "retired index rebuilt"));
+              .log(kind().equals(builds) ? "index built" : "index rebuilt"));
     }
 
     @Override
@@ -325,6 +399,9 @@ public final class IndexBuilds {
     @Override
     protected boolean onFailure(DbException error, int times) {
       notifyListener(); // A load that waits for the index must learn that it has failed.
+      if (hasCodes) {
+        scheduleMissing(location.collectionId()); // Other builds may wait for its training.
+      }
       return true;
     }
 

@@ -57,12 +57,7 @@ public final class IndexFilePolicy {
     return isLarge && hasFile(index, collection) && builtIndex(segment, index) == null;
   }
 
-  /// Returns whether the segment has a file for this index that should be rebuilt.
-  static boolean isRetired(SegmentMeta segment, IndexMeta index) {
-    SegmentIndexMeta built = builtIndex(segment, index);
-    return built != null && isRetired(built, index);
-  }
-
+  /// Returns whether a file has a version that should be rebuilt.
   static boolean isRetired(SegmentIndexMeta built, IndexMeta index) {
     return !built.path().isEmpty() && built.version() < IndexVersions.current(index);
   }
@@ -79,13 +74,7 @@ public final class IndexFilePolicy {
         finished.add(built);
       } else if (!isMissing(segment, index, collection, minRows)
           && withoutFile.add(index.fieldId())) {
-        finished.add(
-            new SegmentIndexMeta(
-                index.id(),
-                index.fieldId(),
-                /* path= */ "",
-                /* sizeBytes= */ 0,
-                segment.stats().rows()));
+        finished.add(SegmentIndexMeta.withoutFile(index, segment.stats().rows()));
       }
     }
     return segment.withIndexes(finished);

@@ -19,13 +19,11 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the coordinator's data loop.
 ///
 /// @param backfillFailure returns why the backfill of a segment has failed, or null
-/// @param minRows the number of rows below which a segment needs no index file
 public record IndexProgress(
     CollectionMeta collection,
     CollectionSegments state,
     IndexBuilds builds,
-    Function<SegmentRecord, @Nullable String> backfillFailure,
-    int minRows) {
+    Function<SegmentRecord, @Nullable String> backfillFailure) {
   // Values of Milvus's IndexState.
   private static final int IN_PROGRESS = 2;
   private static final int FINISHED = 3;
@@ -70,7 +68,7 @@ public record IndexProgress(
           || cannotComputeOutput(record, index)) {
         indexed += record.meta().stats().backfilledRows();
         failure = backfillFailure.apply(record);
-      } else if (IndexFilePolicy.isMissing(record.meta(), index, collection, minRows)) {
+      } else if (builds.isUnfinished(record.meta(), index, collection)) {
         failure = builds.failureOf(record, index.id());
       } else {
         indexed += rows;

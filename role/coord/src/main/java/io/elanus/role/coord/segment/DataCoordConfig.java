@@ -3,6 +3,7 @@ package io.elanus.role.coord.segment;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Key;
 import io.elanus.base.config.Settings;
+import io.elanus.base.schema.PropertyKeys;
 import java.time.Duration;
 
 /// Settings of index building, compaction, garbage collection and the scrub.
@@ -36,7 +37,15 @@ public record DataCoordConfig(
               doc =
                   "Timeout of an index build. A build that exceeds it is cancelled and counts"
                       + " as a failed attempt.")
-          Duration timeout) {}
+          Duration timeout,
+      @Key(
+              value = PropertyKeys.SEARCH_RECALL,
+              min = "0",
+              max = "1",
+              defaultValue = "0.97",
+              doc =
+                  "The graph or the lists that an index type names are built only for a target of 0.")
+          double recallTarget) {}
 
   /// Settings of compaction.
   public record Compaction(

@@ -16,18 +16,18 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.fs.DiskBudget;
 import io.elanus.base.id.PartitionId;
-import io.elanus.base.schema.CollectionSchema;
-import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.role.coord.fixture.DataCoordFixture;
 import io.elanus.role.coord.fixture.FakeDataNode;
 import io.elanus.role.coord.segment.DataCoordConfig;
+import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataCoordService.FlushCollection;
+import io.elanus.wire.service.DataNodeService.BuildIndex;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -52,15 +52,7 @@ final class LargeSegmentsTest {
   private long flushedBytes;
 
   private void define(int dim, String indexType) {
-    CollectionSchema schema = fixture.collection().schema();
-    List<FieldSchema> fields = new ArrayList<>(schema.fields());
-    fields.set(1, fields.get(1).withTypeParams(Map.of("dim", Integer.toString(dim))));
-    fixture.catalog.collections.put(
-        COLLECTION_ID,
-        fixture
-            .collection()
-            .withSchema(
-                new CollectionSchema("c", "", /* dynamicFieldEnabled= */ false, 1, fields)));
+    fixture.setDimension(dim);
     fixture.createIndex(5, VECTOR_FIELD, indexType);
     rowBytes = 4L * dim + 36;
   }
@@ -146,25 +138,23 @@ final class LargeSegmentsTest {
   }
 
   @Test
-  void buildsOfALongLoadAreMostlyMarkedAsAwaitingAMerge() {
+  void longLoadAssignsEachRowAtMostFourTimes() {
     define(768, "AUTOINDEX");
 
     ingest(/* rows= */ 2_500_000, /* rowsPerFlush= */ 22_000);
 
     assertThat(settledRows()).containsExactly(2_500_000);
-    assertThat(fixture.dataNode.lastingBuildRows).endsWith(2_500_000).doesNotContain(22_000);
-    // Only before the load has enough rows for a large segment.
-    assertThat(fixture.dataNode.lastingBuildRows.stream().mapToInt(rows -> rows).sum() - 2_500_000)
-        .isLessThan(1_000_000);
-  }
-
-  @Test
-  void mergedSegmentsThatStaySmallAwaitNoMerge() {
-    define(768, "AUTOINDEX");
-
-    ingest(/* rows= */ 176_000, /* rowsPerFlush= */ 22_000);
-
-    assertThat(settledRows()).hasSize(2).isEqualTo(fixture.dataNode.lastingBuildRows);
+    long assigned = 0;
+    for (BuildIndex build : fixture.dataNode.buildRequests) {
+      List<SegmentIndexMeta> inputs = build.lists() == null ? List.of() : build.lists().inputs();
+      assigned += build.segment().stats().rows();
+      assigned -=
+          inputs.stream()
+              .filter(it -> !it.path().isEmpty())
+              .mapToLong(SegmentIndexMeta::rows)
+              .sum();
+    }
+    assertThat(assigned).isBetween(2_500_000L, 4 * 2_500_000L);
   }
 
   @Test
@@ -194,8 +184,15 @@ final class LargeSegmentsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"32, AUTOINDEX, 1", "32, HNSW, 2", "32, DISKANN, 2", "16, AUTOINDEX, 2"})
-  void onlyClusteredCodesExceedTheTargetRows(int dim, String type, int segments) {
+  @CsvSource({
+    "32, AUTOINDEX, 0, 1",
+    "32, HNSW, 0.97, 1",
+    "32, HNSW, 0, 2",
+    "32, DISKANN, 0, 2",
+    "16, AUTOINDEX, 0.97, 2"
+  })
+  void onlyClusteredCodesExceedTheTargetRows(int dim, String type, String target, int segments) {
+    fixture.setProperties(Map.of(PropertyKeys.SEARCH_RECALL, target));
     define(dim, type);
     add(PARTITION_1, /* rows= */ 900_000);
     add(PARTITION_1, /* rows= */ 900_000);
@@ -224,6 +221,7 @@ final class LargeSegmentsTest {
     assertThat(settledRows()).hasSize(1);
     fixture.dataNode.autoComplete = false;
 
+    fixture.setProperties(Map.of(PropertyKeys.SEARCH_RECALL, "0"));
     fixture.createIndex(6, VECTOR_FIELD, "HNSW");
     fixture.threads.advance(SETTLE);
 

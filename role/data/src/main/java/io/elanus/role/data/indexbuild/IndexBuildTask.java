@@ -73,8 +73,7 @@ public final class IndexBuildTask {
       IndexMeta index = request.index();
       boolean isJson = field.type() == DataType.JSON;
       if (column == null || (isJson && !ShreddedFile.isNeeded(column))) {
-        return new SegmentIndexMeta(
-            index.id(), field.id(), /* path= */ "", /* sizeBytes= */ 0, segment.rows());
+        return SegmentIndexMeta.withoutFile(index, segment.rows());
       }
       long sizeBytes =
           isJson
@@ -97,8 +96,7 @@ public final class IndexBuildTask {
     try {
       Column column = segment.column(field.id());
       if (column == null) {
-        return new SegmentIndexMeta(
-            index.id(), field.id(), /* path= */ "", /* sizeBytes= */ 0, segment.rows());
+        return SegmentIndexMeta.withoutFile(index, segment.rows());
       }
       ScalarIndex built = ScalarIndexBuilder.build(field, column, index.buildParams(), workspace);
       store.put(
@@ -129,16 +127,21 @@ public final class IndexBuildTask {
               : elementType == null ? column.vectors() : column.elements(elementType);
       // The segment predates the field or has only nulls.
       if (vectors == null || vectors.rows() == 0) {
-        return new SegmentIndexMeta(
-            index.id(), index.fieldId(), /* path= */ "", /* sizeBytes= */ 0, segment.rows());
+        return SegmentIndexMeta.withoutFile(index, segment.rows());
       }
       // The seed depends only on the ids, so that a retry uses the same one.
       long seed = request.segment().id().value() * 31 + index.id().value();
-      BuildContext context =
-          new BuildContext(seed, helpers, parallelism, workspace, request.awaitsMerge());
+      BuildContext context = new BuildContext(seed, helpers, parallelism, workspace);
+      OfferedLists offered =
+          request.lists() == null
+              ? null
+              : OfferedLists.open(request.lists(), index, metric, store, context);
       VectorIndex built =
-          VectorIndexBuilder.addCodes(
-              VectorIndexBuilder.build(build, metric, vectors, context), context);
+          request.codesOnly()
+              ? VectorIndexBuilder.buildCodes(
+                  build, metric, vectors, offered == null ? null : offered.lists(), context)
+              : VectorIndexBuilder.addCodes(
+                  VectorIndexBuilder.build(build, metric, vectors, context), context);
       store.put(
           request.path(),
           channel ->
@@ -149,7 +152,9 @@ public final class IndexBuildTask {
           request.path(),
           VectorIndexFormat.sizeBytes(built),
           segment.rows(),
-          IndexVersions.current(index));
+          IndexVersions.current(index),
+          request.codesOnly(),
+          offered == null ? null : offered.outcome(segment, built));
     } finally {
       // The build has returned, so nothing reads the mapped vectors any more.
       segment.release();

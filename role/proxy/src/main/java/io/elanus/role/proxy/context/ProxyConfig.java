@@ -181,7 +181,7 @@ public record ProxyConfig(
               doc = Key.INTERNAL)
           double initialEffort) {
     public Recall {
-      if (RequestParams.tryParseRecall(Double.toString(target)) == null) {
+      if (PropertyKeys.tryParseRecall(Double.toString(target)) == null) {
         throw DbException.invalid(
             PropertyKeys.SEARCH_RECALL + " must be " + RequestParams.RECALL_VALUES);
       }

@@ -7,6 +7,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.MetricType;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.trace.Span;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.validation.RequestParams;
@@ -56,7 +57,7 @@ record RecallTarget(double value, boolean isExplicit) {
     if (text == null || text.isEmpty() || text.equals("null") || text.equals("None")) {
       return null;
     }
-    Double target = RequestParams.tryParseRecall(text.replace("\"", ""));
+    Double target = PropertyKeys.tryParseRecall(text.replace("\"", ""));
     if (target == null) {
       throw DbException.invalid(SEARCH_RECALL + " is invalid", RequestParams.RECALL_VALUES, text);
     }
@@ -65,14 +66,8 @@ record RecallTarget(double value, boolean isExplicit) {
 
   /// Returns the target of searches that set none.
   static double inherited(CachedCollection collection, double ofServer) {
-    double ofDatabase = property(collection.view().databaseQuotas(), ofServer);
-    return property(collection.meta().options().properties(), ofDatabase);
-  }
-
-  private static double property(Map<String, String> properties, double fallback) {
-    String text = properties.get(SEARCH_RECALL);
-    Double value = text == null ? null : RequestParams.tryParseRecall(text);
-    return value == null ? fallback : value;
+    return PropertyKeys.searchRecall(
+        collection.meta().options().properties(), collection.view().databaseQuotas(), ofServer);
   }
 
   /// Returns whether `index` is approximate and dense, and so aims at a target.

@@ -55,12 +55,6 @@ public final class RequestParams {
     }
   }
 
-  /// Parses a recall target, or returns null unless it is one of [#RECALL_VALUES].
-  public static @Nullable Double tryParseRecall(String text) {
-    Double value = tryParseDouble(text);
-    return value != null && (value == 0 || (value >= 0.5 && value <= 1)) ? value : null;
-  }
-
   /// Returns the flag `ignore_growing`, whose value may be quoted as in JSON. Throws
   /// PARAMETER_INVALID if the value is malformed.
   public static boolean ignoresGrowing(Map<String, String> params) {

@@ -207,7 +207,7 @@ public final class UnsupportedOptionValidator {
     }
     if (isSearchOption(key)
         && (!key.equals(PropertyKeys.SEARCH_RECALL)
-            || RequestParams.tryParseRecall(value) == null)) {
+            || PropertyKeys.tryParseRecall(value) == null)) {
       return "expected " + PropertyKeys.SEARCH_RECALL + " with " + RequestParams.RECALL_VALUES;
     }
     if (BOOLEAN_KEYS.contains(key) && Booleans.parse(value) == null) {

@@ -57,6 +57,10 @@ public final class SegmentSearch implements SegmentWork {
   /// The assumed number of distance computations per query in a segment with an index or codes.
   private static final int INDEX_VISITED_ROWS = 3_000;
 
+  private static final String NOT_BUILT =
+      "searched by its codes; the structure of this type is built once a property or the setting"
+          + " makes elanus.search.recall 0";
+
   private final SearchSpec spec;
   private final CollectionSchema schema;
   private final SearchStrategy strategy;
@@ -330,7 +334,9 @@ public final class SegmentSearch implements SegmentWork {
     try {
       Selection selection = state.select();
       segmentSpan.with("rows.passed", selection.cardinality());
-      traceIndex(segmentSpan, segment);
+      if (!segmentSpan.equals(Span.NONE)) {
+        traceIndex(segmentSpan, segment);
+      }
       state.target.explain(segmentSpan, filter);
       if (from < to) {
         state.createHits(from, to);
@@ -415,6 +421,10 @@ public final class SegmentSearch implements SegmentWork {
         segmentSpan.with("index", index == null ? "none" : index.type().name());
         if (index instanceof ClusteredIndex codes) {
           segmentSpan.with("index.copies", codes.copiesPerRow());
+          segmentSpan.with("index.lists", codes.lists().isShared() ? "shared" : "own");
+          if (codes.lacksNamedStructure() && !spec.paramsFor(index.type()).hasTarget()) {
+            segmentSpan.with("index.note", NOT_BUILT);
+          }
         }
       }
       case GrowingSegment growing ->

@@ -92,8 +92,4 @@ final class CentroidCodes {
       Reference.reachabilityFence(groups);
     }
   }
-
-  long sizeBytes() {
-    return (long) Float.BYTES * biases.length + groups.byteSize();
-  }
 }

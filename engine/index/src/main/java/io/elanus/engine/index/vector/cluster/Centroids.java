@@ -11,8 +11,9 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.util.Objects;
+import java.util.function.IntUnaryOperator;
 
-/// The centroids of a [ClusteredIndex], and the statistics of each one's first copies.
+/// The centroids of a [Codebook], and the statistics of the rows that each was trained on.
 ///
 /// A centroid is a point in the sense of [RaBitQEncoder]. After the rotation its components have
 /// similar magnitudes, so it is stored as int8 values and a scale. Codes are relative to this
@@ -22,7 +23,7 @@ import java.util.Objects;
 ///
 /// | index | type | content |
 /// | --- | --- | --- |
-/// | 0 | int32 | the number of the group after the list's last one among the first copies |
+/// | 0 | int32 | a count that [ClusteredCodec] defines |
 /// | 1 | float32 | the scale of the centroid's int8 values |
 /// | 2 | float32 | the squared norm of the centroid |
 /// | 3 | float32 | [RaBitQEncoder#dotCenter] of the centroid |
@@ -75,14 +76,14 @@ final class Centroids {
     return points;
   }
 
-  MemorySegment storedTable() {
+  /// Returns the table, with the first value of each list from `counts`.
+  MemorySegment storedTable(IntUnaryOperator counts) {
     MemorySegment stored = NativeMemory.allocate((long) count() * ENTRY_BYTES);
     MemorySegment.copy(table, 0, stored, INT, 0, table.length);
+    for (int list = 0; list < count(); list++) {
+      stored.set(INT, (long) list * ENTRY_BYTES, counts.applyAsInt(list));
+    }
     return stored;
-  }
-
-  long sizeBytes() {
-    return points.byteSize() + (long) count() * ENTRY_BYTES;
   }
 
   /// Stores a centroid, and replaces `point` with its rounded value.
@@ -124,10 +125,6 @@ final class Centroids {
     return matrix.dim();
   }
 
-  void setEndGroup(int list, int endGroup) {
-    table[list * ENTRY_VALUES] = endGroup;
-  }
-
   void setRadius(int list, float radius) {
     set(list, RADIUS, radius);
   }
@@ -140,13 +137,9 @@ final class Centroids {
     return table.length / ENTRY_VALUES;
   }
 
-  /// Returns the first group of each list's first copies, followed by the number of their groups.
-  int[] firstGroups() {
-    int[] groups = new int[count() + 1];
-    for (int list = 0; list < count(); list++) {
-      groups[list + 1] = table[list * ENTRY_VALUES];
-    }
-    return groups;
+  /// Returns the count that [#storedTable] was given for a list.
+  int storedCount(int list) {
+    return table[list * ENTRY_VALUES];
   }
 
   float squaredNorm(int list) {
@@ -164,7 +157,11 @@ final class Centroids {
   /// Returns whether a list is *tight*: so small, for its distance from the center, that the
   /// rounding of its centroid and of the estimates hides the differences between its rows.
   boolean isTight(int list) {
-    return radius(list) < maxTightRadius * scale(list);
+    return radius(list) < maxTightRadius(list);
+  }
+
+  float maxTightRadius(int list) {
+    return maxTightRadius * scale(list);
   }
 
   private float get(int list, int index) {

@@ -15,14 +15,19 @@ import io.elanus.engine.index.vector.spi.IndexFamily;
 import io.elanus.engine.index.vector.spi.IndexParamParser;
 import io.elanus.engine.index.vector.spi.InvalidParamException;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /// Implements IVF_RABITQ, which takes the parameters of the other IVF types, and builds the
 /// AUTOINDEX of numeric vectors of 32 or more dimensions, which takes none.
 public final class ClusteredFamily extends DenseIndexFamily {
-  public static final IndexFamily INSTANCE = new ClusteredFamily();
+  public static final IndexFamily INSTANCE = new ClusteredFamily(/* shared= */ null);
 
-  private ClusteredFamily() {
+  private final @Nullable SharedLists shared;
+
+  /// Creates a family whose builds use the lists `shared` where these suit the rows.
+  public ClusteredFamily(@Nullable SharedLists shared) {
     super(FlatIndex::new);
+    this.shared = shared;
   }
 
   @Override
@@ -61,7 +66,7 @@ public final class ClusteredFamily extends DenseIndexFamily {
   protected DenseIndex buildIndex(VectorRows rows, BuildParams params, BuildContext context) {
     return rows.count() == 0
         ? new FlatIndex(rows)
-        : ClusteredIndexBuilder.build(rows, params, context);
+        : ClusteredIndexBuilder.build(rows, params, shared, context);
   }
 
   @Override

@@ -1,8 +1,7 @@
 package io.elanus.engine.index.vector.cluster;
 
 import io.elanus.base.column.Column;
-import io.elanus.base.memory.IntArray;
-import io.elanus.base.schema.MetricType;
+import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
@@ -13,137 +12,67 @@ import io.elanus.engine.index.vector.dense.DenseIndex;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.flat.FlatIndex;
 import io.elanus.engine.index.vector.ivf.IvfIndex;
-import io.elanus.engine.index.vector.rabitq.RaBitQSpace;
-import java.util.Arrays;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// The inverted lists of one segment. Each row has a RaBitQ code in the list of its nearest
 /// centroid, which is its *first copy*. If that makes searches cheaper, most rows also have a
 /// *second copy* in another list. The outliers of the vectors are in no list.
 ///
-/// The codes also accompany the graph or the lists of every other approximate type, which is then
-/// their [#literal] index, and whose type they report.
+/// The codes also stand in for every other approximate type, which they then report. Its graph or
+/// lists, if they have been built, are their [#literal] index.
 ///
 /// Immutable.
 public final class ClusteredIndex implements DenseIndex {
   /// The row of a position that pads a list, and the position of an outlier.
   static final int NONE = -1;
 
-  /// Under IP, the best rows of a list exceed its centroid by about this many times the product of
-  /// the radius and the length of the query.
-  private static final float IP_OPTIMISM = 0.3f;
-
-  /// Under L2 and COSINE, this share of the squared radius counts toward a list's distance. The
-  /// centroid of a wide list lies near the middle of the data, and so closer to most queries than
-  /// its rows do.
-  private static final float RADIUS_PENALTY = 0.5f;
-
-  private final IndexType type;
+  private final Named named;
   private final VectorRows rows;
-  private final RaBitQSpace space;
-  private final Centroids centroids;
-  private final Copies copies;
+  private final InvertedLists lists;
   private final @Nullable DenseIndex literal;
-  private final int[] sizes;
-  private final int[] tightLists;
-  private final CentroidCodes centroidCodes;
-  private final float ownCosine;
 
-  /// The codes of the rows.
+  /// The index that the user has asked for.
   ///
-  /// @param positions the position of each row among the first copies
-  record Copies(CodeLists first, IntArray positions, @Nullable CodeLists second) {}
+  /// @param nlist the number of lists to which `nprobe` refers, or 0 for that of the codes
+  /// @param isBuilt false if the codes stand in for a structure that does not exist
+  record Named(IndexType type, int nlist, boolean isBuilt) {}
 
-  /// Creates an index. The row ids of the first copies must be readable.
-  ClusteredIndex(
-      IndexType type, VectorRows rows, RaBitQSpace space, Centroids centroids, Copies copies) {
-    this.type = type;
+  ClusteredIndex(Named named, VectorRows rows, InvertedLists lists) {
+    this(named, rows, lists, /* literal= */ null);
+  }
+
+  private ClusteredIndex(
+      Named named, VectorRows rows, InvertedLists lists, @Nullable DenseIndex literal) {
+    this.named = named;
     this.rows = rows;
-    this.space = space;
-    this.centroids = centroids;
-    this.copies = copies;
-    literal = null;
-    sizes = new int[centroids.count()];
-    Arrays.setAll(sizes, copies.first::sizeOf);
-    tightLists = IntStream.range(0, sizes.length).filter(centroids::isTight).toArray();
-    float central = distanceOfCentralLists();
-    float[] biases = new float[sizes.length];
-    for (int list = 0; list < biases.length; list++) {
-      biases[list] = sizes[list] == 0 ? Float.NEGATIVE_INFINITY : biasOf(list, central);
-    }
-    centroidCodes = new CentroidCodes(centroids, biases);
-    ownCosine = averageOwnCosine();
-  }
-
-  private ClusteredIndex(ClusteredIndex other, Copies copies, @Nullable DenseIndex literal) {
-    this.copies = copies;
+    this.lists = lists;
     this.literal = literal;
-    type = literal == null ? other.type : literal.type();
-    rows = other.rows;
-    space = other.space;
-    centroids = other.centroids;
-    sizes = other.sizes;
-    tightLists = other.tightLists;
-    centroidCodes = other.centroidCodes;
-    ownCosine = other.ownCosine;
-  }
-
-  /// Returns the part of a list's [priority][CentroidCodes] that does not depend on the query.
-  ///
-  /// @param central see [#distanceOfCentralLists]
-  private float biasOf(int list, float central) {
-    float radius = centroids.radius(list);
-    if (rows.metric() == MetricType.IP) {
-      return 2 * (centroids.dotCenter(list) + IP_OPTIMISM * space.typicalNorm() * radius);
-    }
-    // Where some rows lie much nearer to the center than these, the full penalty would put the list
-    // behind all of theirs, even in a search for one of its own rows.
-    float limit = centroids.squaredNorm(list) + central;
-    return -centroids.squaredNorm(list) - RADIUS_PENALTY * Math.min(radius * radius, limit);
-  }
-
-  /// Returns a mean squared distance between the center and the rows of a list that only [a
-  /// few][ClusteredSearcher#LEADING_LISTS] lists stay below.
-  private float distanceOfCentralLists() {
-    float[] distances = new float[sizes.length];
-    for (int list = 0; list < distances.length; list++) {
-      distances[list] =
-          centroids.squaredNorm(list) + centroids.radius(list) * centroids.radius(list);
-    }
-    Arrays.sort(distances);
-    return distances[Math.min(ClusteredSearcher.LEADING_LISTS, distances.length - 1)];
-  }
-
-  private float averageOwnCosine() {
-    double sum = 0;
-    for (int list = 0; list < centroids.count(); list++) {
-      double squaredNorm = centroids.squaredNorm(list) + Float.MIN_NORMAL;
-      double cosine = Math.sqrt(squaredNorm / (squaredNorm + Math.pow(centroids.radius(list), 2)));
-      sum += cosine * sizes[list];
-    }
-    return (float) (sum / rows.count());
-  }
-
-  /// Returns the cosine between the points of a typical row and of its own centroid.
-  float ownCosine() {
-    return ownCosine;
   }
 
   /// Returns the number of lists that a typical row is in: 1 or 2.
   public int copiesPerRow() {
-    return copies.second == null ? 1 : 2;
+    return lists.second() == null ? 1 : 2;
   }
 
   ClusteredIndex withoutSecondCopies() {
-    return new ClusteredIndex(
-        this, new Copies(copies.first, copies.positions, /* second= */ null), literal);
+    return new ClusteredIndex(named, rows, lists.withoutSecondCopies(), literal);
   }
 
   /// Returns these codes as the companion of `other`, an index of the same vectors and metric.
   public ClusteredIndex withLiteral(DenseIndex other) {
-    return new ClusteredIndex(this, copies, other);
+    int nlist = other instanceof IvfIndex ivf ? ivf.nlist() : 0;
+    return new ClusteredIndex(
+        new Named(other.type(), nlist, /* isBuilt= */ true), rows, lists, other);
+  }
+
+  /// Returns these codes in the place of the index that `params` describe.
+  public ClusteredIndex standingInFor(BuildParams params) {
+    if (params.type() == IndexType.AUTOINDEX) {
+      return this;
+    }
+    int nlist = params.nlist() > 0 ? IvfIndex.effectiveNlist(params.nlist(), rows()) : 0;
+    return new ClusteredIndex(new Named(params.type(), nlist, /* isBuilt= */ false), rows, lists);
   }
 
   @Override
@@ -151,17 +80,22 @@ public final class ClusteredIndex implements DenseIndex {
     return literal;
   }
 
+  /// Returns whether the graph or the lists of the index's type have not been built.
+  public boolean lacksNamedStructure() {
+    return !named.isBuilt;
+  }
+
   /// Returns the number of lists that hold the same share of the rows as the `nprobe` requested
   /// ones.
   int requestedLists(SearchParams params) {
-    int count = centroids.count();
-    int nlist = literal instanceof IvfIndex lists ? lists.nlist() : count;
+    int count = lists.count();
+    int nlist = named.nlist > 0 ? named.nlist : count;
     return Math.clamp(Math.ceilDiv((long) params.nprobe() * count, nlist), 0, count);
   }
 
   /// Returns whether a search probes a fixed number of lists instead of deciding when to stop.
   boolean hasFixedProbes(SearchParams params) {
-    return type == IndexType.IVF_RABITQ && !params.hasTarget();
+    return named.type == IndexType.IVF_RABITQ && named.isBuilt && !params.hasTarget();
   }
 
   @Override
@@ -173,7 +107,7 @@ public final class ClusteredIndex implements DenseIndex {
 
   @Override
   public IndexType type() {
-    return type;
+    return named.type;
   }
 
   @Override
@@ -181,49 +115,17 @@ public final class ClusteredIndex implements DenseIndex {
     return rows;
   }
 
-  RaBitQSpace space() {
-    return space;
+  Named named() {
+    return named;
   }
 
-  Centroids centroids() {
-    return centroids;
-  }
-
-  CentroidCodes centroidCodes() {
-    return centroidCodes;
-  }
-
-  /// Returns the number of first copies in each list. The caller must not modify it.
-  int[] sizes() {
-    return sizes;
-  }
-
-  /// Returns the [tight][Centroids#isTight] lists. The caller must not modify them.
-  int[] tightLists() {
-    return tightLists;
-  }
-
-  CodeLists firstCopies() {
-    return copies.first;
-  }
-
-  @Nullable CodeLists secondCopies() {
-    return copies.second;
-  }
-
-  /// Returns the position of each row's first copy. Only searches with a selective filter read it.
-  IntArray positions() {
-    return copies.positions;
+  public InvertedLists lists() {
+    return lists;
   }
 
   @Override
   public long sizeBytes() {
-    return centroids.sizeBytes()
-        + centroidCodes.sizeBytes()
-        + (long) Integer.BYTES * (sizes.length + tightLists.length)
-        + copies.first.sizeBytes()
-        + copies.positions.memory().byteSize()
-        + (copies.second == null ? 0 : copies.second.sizeBytes())
+    return lists.sizeBytes()
         + exhaustive().sizeBytes()
         + (literal == null ? 0 : literal.sizeBytes());
   }
@@ -234,8 +136,8 @@ public final class ClusteredIndex implements DenseIndex {
   }
 
   @Override
-  public CodeBounds openCodeBounds() {
-    return new ListBounds(this);
+  public @Nullable CodeBounds openCodeBounds() {
+    return ListBounds.pay(this) ? new ListBounds(this) : null;
   }
 
   @Override

@@ -3,26 +3,24 @@ package io.elanus.engine.index.vector.cluster;
 import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.memory.Workspace;
-import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.dense.ExactScan;
-import io.elanus.engine.index.vector.dense.KMeans;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.ivf.IvfIndex;
-import io.elanus.engine.index.vector.kernel.ArrayKernels;
 import io.elanus.engine.index.vector.kernel.RaBitQKernels;
 import io.elanus.engine.index.vector.rabitq.RaBitQEncoder;
 import io.elanus.engine.index.vector.rabitq.RaBitQSpace;
 import io.elanus.engine.index.vector.util.ParallelRows;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
-import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// Builds a [ClusteredIndex]. After the training, which assigns every row to a list, a large
-/// segment gets a [better assignment][ListAssigner] with second copies, which it keeps if they pass
-/// a [trial][SecondCopyTrial]. The assignments and the encoding read the vectors sequentially.
+/// Builds a [ClusteredIndex], in [shared lists][SharedLists] or else in its own. After the training
+/// of its own, which assigns every row to a list, a large segment gets a [better
+/// assignment][ListAssigner] with second copies, which it keeps if they pass a
+/// [trial][SecondCopyTrial]. The assignments and the encoding read the vectors sequentially.
 final class ClusteredIndexBuilder {
   private static final int GROUP = RaBitQKernels.GROUP;
 
@@ -33,133 +31,117 @@ final class ClusteredIndexBuilder {
   /// codes, and double the centroids.
   private static final int ROWS_PER_LIST = 256;
 
-  private static final int LISTS_PER_PARENT = 40;
-
-  /// The kernels take dimensions in multiples of this.
-  private static final int PADDING = 32;
-
-  private static final KMeans.Options TRAINING =
-      new KMeans.Options(
-          /* iterations= */ 6,
-          /* sampleRowsPerList= */ 64,
-          /* isSpherical= */ false,
-          /* splitsLargest= */ false);
-
   private final VectorRows rows;
-  private final BuildParams params;
+  private final ClusteredIndex.Named named;
   private final RaBitQSpace space;
   private final BuildContext context;
+  private final Workspace temporary;
 
-  private ClusteredIndexBuilder(VectorRows rows, BuildParams params, BuildContext context) {
+  private ClusteredIndexBuilder(
+      VectorRows rows,
+      BuildParams params,
+      RaBitQSpace space,
+      BuildContext context,
+      Workspace temporary) {
     this.rows = rows;
-    this.params = params;
-    this.space = RaBitQSpace.of(rows);
+    this.named = new ClusteredIndex.Named(params.type(), /* nlist= */ 0, /* isBuilt= */ true);
+    this.space = space;
     this.context = context;
+    this.temporary = temporary;
   }
 
   /// Builds the index of `rows`, of which at least one is not an outlier.
-  static ClusteredIndex build(VectorRows rows, BuildParams params, BuildContext context) {
+  static ClusteredIndex build(
+      VectorRows rows, BuildParams params, @Nullable SharedLists shared, BuildContext context) {
     try (Workspace temporary = context.workspace().phase()) {
-      return new ClusteredIndexBuilder(rows, params, context).build(temporary);
+      ClusteredIndex index =
+          shared == null
+              ? null
+              : new ClusteredIndexBuilder(
+                      rows, params, shared.codebook().space(), context, temporary)
+                  .buildIn(shared);
+      return index != null
+          ? index
+          : new ClusteredIndexBuilder(rows, params, RaBitQSpace.of(rows), context, temporary)
+              .buildOwn(params.nlist());
     } finally {
       rows.keepAlive();
     }
   }
 
-  private ClusteredIndex build(Workspace temporary) {
-    Clustering clustering = train(temporary);
-    Centroids centroids = Centroids.allocate(clustering.count(), space.dim(), context);
-    RaBitQEncoder encoder = new RaBitQEncoder(space, rows);
-    for (int list = 0; list < clustering.count(); list++) {
-      centroids.setPoint(list, trim(clustering.centroids().apply(list)), encoder);
-    }
-    IntArray firstLists = clustering.lists();
-    IntArray secondLists = null;
-    // A smaller segment is scanned whole, unless it is searched together with others.
-    if (rows.count() > ExactScan.MAX_CHEAP_CODES && !context.isShortLived()) {
-      secondLists = IntArray.allocate(temporary, rows.count());
-      new ListAssigner(rows, space, centroids, lengthsOf(clustering))
-          .assign(firstLists, secondLists, context);
-    }
-    Layout first = layOut(firstLists, centroids.count(), context.workspace());
-    Layout second = secondLists == null ? null : layOut(secondLists, centroids.count(), temporary);
-    encode(centroids, first, second, temporary);
-    ClusteredIndex index =
-        new ClusteredIndex(
-            params.type(),
-            rows,
-            space,
-            centroids,
-            new ClusteredIndex.Copies(
-                first.copies, first.positions, second == null ? null : second.copies));
-    return second == null || SecondCopyTrial.pays(index, firstLists, second.lists, context)
-        ? index
-        : index.withoutSecondCopies();
-  }
-
-  /// Returns the mean length of each list's points if the training has used it, and otherwise null.
-  private float @Nullable [] lengthsOf(Clustering clustering) {
-    if (rows.metric() != MetricType.IP) {
+  /// Returns null if the lists do not suit the rows.
+  private @Nullable ClusteredIndex buildIn(SharedLists shared) {
+    Codebook codebook = shared.codebook();
+    IntArray firstLists = unassigned();
+    IntArray secondLists = unassigned();
+    MergedAssignments.copy(shared, rows, firstLists, secondLists, temporary);
+    new ListAssigner(rows, space, codebook.centroids(), codebook.lengths())
+        .assign(firstLists, secondLists, context);
+    Layout first = layOut(firstLists, codebook.count(), /* alignment= */ 1, context.workspace());
+    Layout second = layOut(secondLists, codebook.count(), /* alignment= */ 1, temporary);
+    double[] squaredDistances = encode(codebook.centroids(), first, second);
+    if (!shared.suits(first.copies, Arrays.stream(squaredDistances).sum())) {
       return null;
     }
-    float[] lengths = new float[clustering.count()];
-    for (int list = 0; list < lengths.length; list++) {
-      lengths[list] = clustering.centroids().apply(list)[space.dim()];
+    InvertedLists.Copies copies =
+        new InvertedLists.Copies(
+            first.copies, first.positions, second.copies.groups() == 0 ? null : second.copies);
+    return new ClusteredIndex(
+        named, rows, new InvertedLists(shared.fingerprint(), space, () -> codebook, copies));
+  }
+
+  private IntArray unassigned() {
+    IntArray lists = IntArray.allocate(temporary, rows.count());
+    for (int row = 0; row < rows.count(); row++) {
+      lists.set(row, ListAssigner.UNASSIGNED);
     }
-    return lengths;
+    for (int i = 0; i < rows.outliers().count(); i++) {
+      lists.set(rows.outliers().rowAt(i), ClusteredIndex.NONE);
+    }
+    return lists;
   }
 
   /// Trains `nlist` lists, or else lists of [#ROWS_PER_LIST] rows. A small segment gets more, up to
   /// the square root of its row count, which balances its centroids against the scanned codes.
-  private Clustering train(Workspace temporary) {
+  private ClusteredIndex buildOwn(int nlist) {
     int ordinary = rows.count() - rows.outliers().count();
-    int count =
-        params.nlist() > 0
-            ? IvfIndex.effectiveNlist(params.nlist(), ordinary)
+    int coarse =
+        nlist > 0
+            ? IvfIndex.effectiveNlist(nlist, ordinary)
             : Math.clamp(ordinary / MIN_ROWS_PER_LIST, 1, (int) Math.sqrt(ordinary));
-    int fineCount = ordinary / ROWS_PER_LIST;
-    boolean hasParents = params.nlist() == 0 && fineCount > count;
-    boolean addsLength = rows.metric() == MetricType.IP;
-    Supplier<KMeans.PointReader> readers = () -> newReader(addsLength);
-    KMeans means =
-        new KMeans(
-            rows,
-            readers,
-            space.dim() + (addsLength ? PADDING : 0),
-            hasParents ? fineCount / LISTS_PER_PARENT : count,
-            context,
-            temporary);
-    float[][] points = means.train(TRAINING);
-    if (hasParents) {
-      return new ListTrainer(rows, readers, points, fineCount, context, temporary).train();
+    boolean isFine = nlist == 0 && ordinary / ROWS_PER_LIST > coarse;
+    Clustering clustering =
+        Clustering.train(
+            rows, space, isFine ? ordinary / ROWS_PER_LIST : coarse, isFine, context, temporary);
+    int[] all = IntStream.range(0, clustering.count()).toArray();
+    Centroids centroids = clustering.round(all, rows, space, context);
+    IntArray firstLists = clustering.lists();
+    IntArray secondLists = null;
+    // A smaller segment is scanned whole, unless it is searched together with others.
+    if (rows.count() > ExactScan.MAX_CHEAP_CODES) {
+      firstLists = unassigned();
+      secondLists = unassigned();
+      new ListAssigner(rows, space, centroids, clustering.lengthsOf(all, rows, space))
+          .assign(firstLists, secondLists, context);
     }
-    IntArray lists = means.assign();
-    for (int i = 0; i < rows.outliers().count(); i++) {
-      lists.set(rows.outliers().rowAt(i), ClusteredIndex.NONE);
+    Layout first = layOut(firstLists, all.length, GROUP, context.workspace());
+    Layout second = secondLists == null ? null : layOut(secondLists, all.length, GROUP, temporary);
+    double[] squaredDistances = encode(centroids, first, second);
+    int[] sizes = IntStream.of(all).map(first.copies::sizeOf).toArray();
+    for (int list : all) {
+      double mean = squaredDistances[list] / Math.max(1, sizes[list]);
+      centroids.setRadius(list, (float) Math.sqrt(mean));
     }
-    return new Clustering(points.length, list -> points[list], lists);
-  }
-
-  /// Under IP the hits are long rows. One that is far from all centroids would join a list of short
-  /// rows, whose radius gives no sign of it. With its length as a further coordinate, it joins
-  /// other long rows instead.
-  private KMeans.PointReader newReader(boolean addsLength) {
-    RaBitQEncoder encoder = new RaBitQEncoder(space, rows);
-    if (!addsLength) {
-      return encoder::readPoint;
-    }
-    int dim = space.dim();
-    float[] plain = new float[dim];
-    return (row, point) -> {
-      encoder.readPoint(row, plain);
-      System.arraycopy(plain, 0, point, 0, dim);
-      point[dim] = (float) Math.sqrt(ArrayKernels.BEST.dot(plain, plain, dim));
-    };
-  }
-
-  /// Removes the coordinates that only the training uses.
-  private float[] trim(float[] point) {
-    return Arrays.copyOf(point, space.dim());
+    Codebook codebook = new Codebook(rows.metric(), space, centroids, sizes, /* lengths= */ null);
+    InvertedLists.Copies copies =
+        new InvertedLists.Copies(
+            first.copies, first.positions, second == null ? null : second.copies);
+    ClusteredIndex index =
+        new ClusteredIndex(
+            named, rows, new InvertedLists(InvertedLists.OWN, space, () -> codebook, copies));
+    return second == null || SecondCopyTrial.pays(index, firstLists, second.lists, context)
+        ? index
+        : index.withoutSecondCopies();
   }
 
   /// One copy of the rows, with the list and the position of each row, or [ClusteredIndex#NONE].
@@ -167,15 +149,16 @@ final class ClusteredIndexBuilder {
 
   /// Gives each row a position, with a counting sort by list.
   ///
+  /// @param alignment a list starts at a multiple of it
   /// @param workspace holds the positions
-  private Layout layOut(IntArray lists, int listCount, Workspace workspace) {
+  private Layout layOut(IntArray lists, int listCount, int alignment, Workspace workspace) {
     int[] next = sizesOf(lists, listCount);
-    int[] firstGroups = new int[listCount + 1];
+    int[] starts = new int[listCount + 1];
     for (int list = 0; list < listCount; list++) {
-      firstGroups[list + 1] = firstGroups[list] + Math.ceilDiv(next[list], GROUP);
-      next[list] = firstGroups[list] * GROUP;
+      starts[list + 1] = starts[list] + Math.ceilDiv(next[list], alignment) * alignment;
+      next[list] = starts[list];
     }
-    int groups = firstGroups[listCount];
+    int groups = Math.ceilDiv(starts[listCount], GROUP);
     MemorySegment codes = context.allocate((long) groups * space.groupBytes());
     IntArray rowIds = IntArray.allocate(context.workspace(), groups * GROUP);
     IntArray positions = IntArray.allocate(workspace, rows.count());
@@ -189,18 +172,16 @@ final class ClusteredIndexBuilder {
       }
     }
     RaBitQEncoder encoder = new RaBitQEncoder(space, rows);
-    for (int end : next) {
-      for (int position = end; position % GROUP != 0; position++) {
+    for (int list = 0; list < listCount; list++) {
+      int end = list + 1 < listCount ? starts[list + 1] : groups * GROUP;
+      for (int position = next[list]; position < end; position++) {
         rowIds.set(position, ClusteredIndex.NONE);
         encoder.encodeEmpty(codes, position);
       }
     }
     CodeLists copies =
         new CodeLists(
-            firstGroups,
-            space.groupBytes(),
-            PagedMemory.of(codes),
-            PagedMemory.of(rowIds.memory()));
+            starts, space.groupBytes(), PagedMemory.of(codes), PagedMemory.of(rowIds.memory()));
     return new Layout(copies, lists, positions);
   }
 
@@ -214,9 +195,9 @@ final class ClusteredIndexBuilder {
     return sizes;
   }
 
-  /// Writes the codes of both copies, and completes the table of the centroids.
-  private void encode(
-      Centroids centroids, Layout first, @Nullable Layout second, Workspace temporary) {
+  /// Writes the codes of both copies, and returns for each list the sum of the squared distances of
+  /// its first copies from its centroid.
+  private double[] encode(Centroids centroids, Layout first, @Nullable Layout second) {
     // Float bits, kept per row so that the threads share no sums.
     IntArray squaredDistances = IntArray.allocate(temporary, rows.count());
     ParallelRows.run(
@@ -241,11 +222,7 @@ final class ClusteredIndexBuilder {
         sums[first.lists.get(row)] += Float.intBitsToFloat(squaredDistances.get(row));
       }
     }
-    for (int list = 0; list < sums.length; list++) {
-      double mean = sums[list] / Math.max(1, first.copies.sizeOf(list));
-      centroids.setRadius(list, (float) Math.sqrt(mean));
-      centroids.setEndGroup(list, first.copies.endGroup(list));
-    }
+    return sums;
   }
 
   /// Encodes rows on one thread.

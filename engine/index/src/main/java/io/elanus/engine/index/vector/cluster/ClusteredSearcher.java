@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Searches the [ClusteredIndex]es of several segments as if they were one: their lists are probed
 /// in one [order][ListRanking] until a [rule][StopRule] ends the search, and their candidates
-/// compete for one result and are rescored together.
+/// compete for one result and are rescored together. A list that several indexes share is ranked
+/// once, and scanned in all of them.
 ///
 /// Indexes with second copies yield their hits in far fewer lists than the others do, which would
 /// end a common search too soon. Each of the two kinds therefore has its own order and its own end.
@@ -32,6 +33,10 @@ import org.jspecify.annotations.Nullable;
 public final class ClusteredSearcher implements AutoCloseable {
   /// Up to this many rows are all scanned.
   private static final int MAX_SCANNED_ROWS = ExactScan.MAX_CHEAP_CODES;
+
+  /// A few of a shard's segments are not scanned whole if they have fewer rows than this in an
+  /// average list, because the centroids would then cost more than the codes.
+  private static final int MIN_SCANNED_LIST_ROWS = 64;
 
   /// Up to this many rows, such a scan is cheap enough for [#SMALL_MARGIN].
   private static final int MAX_SMALL_ROWS = MAX_SCANNED_ROWS / 2;
@@ -58,12 +63,13 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// A scan of all lists starts with this many of the best, which raise the floor for the others.
   static final int LEADING_LISTS = 16;
 
+  /// Fewer shared lists get the budget of this many. No [trial][SecondCopyTrial] has shown that
+  /// their second copies are worth a whole list each, and 700 lists of sentences missed 2.5% of the
+  /// hits.
+  private static final int MIN_BUDGETED_LISTS = 2048;
+
   /// The lists in the first batch of reads. Each further batch doubles their number.
   private static final int MIN_FETCHED_LISTS = 64;
-
-  /// A scan reads this many lists ahead, so that a small cache does not evict them before their
-  /// turn.
-  private static final int SCAN_BATCH_LISTS = 1024;
 
   /// The resemblance that a query needs for the lists to guide it grows with this power of the
   /// effort.
@@ -79,8 +85,11 @@ public final class ClusteredSearcher implements AutoCloseable {
       new ScratchPool<>(Scratch::new, Scratch::sizeBytes);
 
   private final List<Part> parts;
-  private final Scratch scratch = SCRATCH.acquire();
+  private final Scratch scratch;
   private final ListScanner[] scanners;
+
+  /// The parts whose accepted rows are scored without their codes.
+  private final List<PartScanner> scoredParts = new ArrayList<>(0);
 
   /// The scanners that use second copies and those that do not, as far as there are any.
   private final List<ListScanner[]> groups = new ArrayList<>(2);
@@ -92,9 +101,11 @@ public final class ClusteredSearcher implements AutoCloseable {
 
   private final int listCount;
   private final long reservedBytes;
+  private final double acceptedShare;
   private final boolean acceptsFew;
   private final boolean isSelective;
   private final boolean isSmall;
+  private final boolean isCheapToScan;
   private boolean hasFetchedAll;
 
   // The state of the current query.
@@ -131,46 +142,83 @@ public final class ClusteredSearcher implements AutoCloseable {
     }
   }
 
-  private ClusteredSearcher(List<Part> parts, long reservedBytes) {
+  private ClusteredSearcher(List<Part> parts, long reservedBytes, Scratch scratch) {
     this.parts = parts;
     this.reservedBytes = reservedBytes;
-    scanners = new ListScanner[parts.size()];
+    this.scratch = scratch;
     firstIds = new int[parts.size() + 1];
-    firstLists = new int[parts.size() + 1];
     long accepted = 0;
-    for (Part part : parts) {
-      accepted += part.filter() == null ? part.index().rows() : part.filter().cardinality();
-    }
-    acceptsFew = accepted <= MAX_FEW_ROWS;
-    int lists = 0;
+    boolean isShared = false;
     List<VectorRows> rows = new ArrayList<>(parts.size());
+    for (int i = 0; i < parts.size(); i++) {
+      Part part = parts.get(i);
+      accepted += part.filter() == null ? part.index().rows() : part.filter().cardinality();
+      firstIds[i + 1] = Math.addExact(firstIds[i], part.index().rows());
+      isShared |= part.index().lists().isShared();
+      rows.add(part.index().vectorRows());
+    }
+    acceptedShare = (double) accepted / rowCount();
+    acceptsFew = accepted <= MAX_FEW_ROWS;
+    List<List<PartScanner>> sets = partsByCodebook();
+    scanners = new ListScanner[sets.size()];
+    firstLists = new int[sets.size() + 1];
+    int lists = 0;
     for (int i = 0; i < scanners.length; i++) {
-      WorkScope.checkCancelled();
-      ClusteredIndex index = parts.get(i).index();
       if (scratch.queries.size() == i) {
         scratch.queries.add(new RaBitQQuery());
       }
       scanners[i] =
-          new ListScanner(
-              parts.get(i),
-              firstIds[i],
-              firstLists[i],
-              scratch.queries.get(i),
-              scratch.buffers,
-              acceptsFew);
-      firstIds[i + 1] = Math.addExact(firstIds[i], index.rows());
-      firstLists[i + 1] = firstLists[i] + index.centroidCodes().paddedCount();
-      lists += index.centroids().count();
-      rows.add(index.vectorRows());
+          new ListScanner(sets.get(i), firstLists[i], scratch.queries.get(i), scratch.buffers);
+      firstLists[i + 1] = scanners[i].endListId();
+      lists += scanners[i].lists();
     }
     listCount = lists;
     addGroup(/* hasSecondCopies= */ true);
     addGroup(/* hasSecondCopies= */ false);
     scratch.buffers.ensureCapacity(
-        parts.getFirst().index().space().dim(), firstLists[scanners.length]);
-    isSelective = acceptsFew && accepted < firstIds[scanners.length];
-    isSmall = acceptsFew || firstIds[scanners.length] <= MAX_SMALL_ROWS;
+        parts.getFirst().index().lists().space().dim(), firstLists[scanners.length]);
+    isSelective = acceptsFew && accepted < rowCount();
+    isSmall = acceptsFew || rowCount() <= MAX_SMALL_ROWS;
+    isCheapToScan =
+        rowCount() <= MAX_SCANNED_ROWS
+            && (!isShared || rowCount() / MIN_SCANNED_LIST_ROWS >= lists);
     scratch.candidates.setParts(rows, firstIds);
+  }
+
+  private int rowCount() {
+    return firstIds[parts.size()];
+  }
+
+  /// Returns the parts of each scanner, and fills [#scoredParts] with the others.
+  private List<List<PartScanner>> partsByCodebook() {
+    List<List<PartScanner>> sets = new ArrayList<>();
+    List<List<PartScanner>> shared = new ArrayList<>();
+    for (int i = 0; i < parts.size(); i++) {
+      WorkScope.checkCancelled();
+      PartScanner part = new PartScanner(parts.get(i), firstIds[i], acceptsFew);
+      List<PartScanner> set = part.usesLists() ? setOf(part, shared) : scoredParts;
+      if (set == null) {
+        set = new ArrayList<>();
+        sets.add(set);
+        if (part.index.lists().isShared()) {
+          shared.add(set);
+        }
+      }
+      set.add(part);
+    }
+    return sets;
+  }
+
+  private static @Nullable List<PartScanner> setOf(
+      PartScanner part, List<List<PartScanner>> shared) {
+    for (List<PartScanner> set : shared) {
+      PartScanner other = set.getFirst();
+      if (other.index.lists().fingerprint() == part.index.lists().fingerprint()
+          && (other.secondCopies() == null) == (part.secondCopies() == null)) {
+        return set;
+      }
+    }
+    return null;
   }
 
   private void addGroup(boolean hasSecondCopies) {
@@ -183,17 +231,24 @@ public final class ClusteredSearcher implements AutoCloseable {
     }
   }
 
-  /// Opens a searcher, and reserves its memory in the current [WorkScope].
+  /// Opens a searcher, and reserves its memory in the current [WorkScope]. May wait for the file of
+  /// an index, or find it corrupt.
   ///
   /// @param parts at least one; all with the same vector type, dimension and metric, and with fewer
   ///   than 2^31 rows in total
   public static ClusteredSearcher open(List<Part> parts) {
     long bytes = 0;
+    long previous = InvertedLists.OWN;
     for (Part part : parts) {
-      bytes += ListScanner.sizeBytes(part);
+      InvertedLists lists = part.index().lists();
+      boolean isCounted = lists.isShared() && lists.fingerprint() == previous;
+      // Those that share a codebook have at most two scanners.
+      int count = isCounted ? 0 : lists.isShared() ? 2 : 1;
+      bytes += PartScanner.sizeBytes(part) + count * ListScanner.sizeBytes(lists);
+      previous = lists.isShared() ? lists.fingerprint() : previous;
     }
     WorkScope.reserve(bytes);
-    return new ClusteredSearcher(parts, bytes);
+    return new ClusteredSearcher(parts, bytes, SCRATCH.acquire());
   }
 
   /// Returns the index in the list of parts that has the row with this id.
@@ -211,7 +266,10 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// More [effort][#effort] probes more lists, and rescores with a wider margin. `nprobe` sets the
   /// share of the lists that is probed in any case. Without a target, IVF_RABITQ probes no others.
   public void search(Column queries, int query, int k, SearchParams params, TopK out) {
-    boolean isFixed = parts.getFirst().index().hasFixedProbes(params);
+    boolean isFixed = true;
+    for (Part part : parts) {
+      isFixed &= part.index().hasFixedProbes(params);
+    }
     TopK firstPage = isFixed ? null : firstPage(queries, query, k, params);
     out.reset(k, parts.getFirst().index().metric());
     try {
@@ -228,6 +286,7 @@ public final class ClusteredSearcher implements AutoCloseable {
       // The rank of a tight list says too little about its rows.
       for (ListScanner scanner : scanners) {
         scanFirstCopies(
+            scanner,
             scanner.keepInReach(scanner.scoreRemainingTight(), scratch.candidates.floor()));
       }
       scratch.candidates.rescoreAll();
@@ -250,13 +309,16 @@ public final class ClusteredSearcher implements AutoCloseable {
   }
 
   private void start(QueryBatch query) {
-    for (ListScanner scanner : scanners) {
+    for (PartScanner part : scoredParts) {
       WorkScope.checkCancelled();
+      part.start(/* canEstimate= */ false, scratch.candidates);
+    }
+    for (ListScanner scanner : scanners) {
       scanner.start(query, scratch.candidates);
     }
   }
 
-  /// Starts probing the lists of `group`, which is in the order of the parts.
+  /// Starts probing the lists of `group`, which is in the order of the scanners.
   private void startRanking(ListScanner[] group) {
     ranked = group;
     rankedLists = 0;
@@ -295,14 +357,20 @@ public final class ClusteredSearcher implements AutoCloseable {
   private void prefetchNext(boolean isRemote) {
     long codeBytes = 0;
     for (Part part : parts) {
-      codeBytes += part.index().firstCopies().codes().unverified().byteSize();
+      codeBytes += part.index().lists().first().codes().unverified().byteSize();
     }
+    // A shared list takes a request for each of its parts, which the first batch anticipates.
+    int pieces = 1;
+    for (ListScanner scanner : ranked) {
+      pieces = Math.max(pieces, scanner.parts().length);
+    }
+    long requests = (long) pieces * (pieces > 1 ? Math.max(MIN_FETCHED_LISTS, probed) : probed);
     // Only once, because a small cache may evict the lists before they are scanned.
     boolean fetchesAll =
         isRemote
             && !hasFetchedAll
-            && probed >= MIN_FETCHED_LISTS
-            && (long) probed * REQUEST_COST_BYTES >= codeBytes;
+            && requests >= MIN_FETCHED_LISTS
+            && requests * REQUEST_COST_BYTES >= codeBytes;
     hasFetchedAll |= fetchesAll;
     prefetched = fetchesAll ? listCount : Math.max(MIN_FETCHED_LISTS, 2 * probed);
     int[] ids =
@@ -316,28 +384,24 @@ public final class ClusteredSearcher implements AutoCloseable {
     }
   }
 
-  /// Scans the first copies in the lists with these ids, which are in ascending order, and so in
-  /// the order of their memory.
-  private void scanFirstCopies(int[] ids) {
-    scratch.stop.disable();
-    for (int i = 0; i < ids.length; i++) {
-      WorkScope.checkCancelled();
-      ListScanner scanner = scannerOf(ids[i]);
-      if ((i % SCAN_BATCH_LISTS == 0 && scanner.isCold())
-          || scanner.needsFetch(ids[i], /* withSecondCopies= */ false)) {
-        int[] batch = Arrays.copyOfRange(ids, i, Math.min(ids.length, i + SCAN_BATCH_LISTS));
-        for (ListScanner each : scanners) {
-          each.prefetch(batch, /* withSecondCopies= */ false);
-        }
-      }
-      scanner.scan(ids[i], margin, /* withSecondCopies= */ false, scratch.candidates, scratch.stop);
+  /// Scans the first copies in the lists with these ids, which are in ascending order.
+  private void scanFirstCopies(ListScanner scanner, int[] ids) {
+    for (int i = 0; ids.length > 0 && i < scanner.parts().length; i++) {
+      scanFirstCopies(scanner, scanner.parts()[i], ids);
     }
+    scanner.markScanned(ids);
+  }
+
+  private void scanFirstCopies(ListScanner scanner, PartScanner part, int[] ids) {
+    scratch.stop.disable();
+    scanner.scanFirstCopies(part, ids, margin, scratch.candidates, scratch.stop);
   }
 
   /// Scans the first copies in all lists that have not been probed.
   private void scanRemaining() {
-    scanFirstCopies(
-        Arrays.stream(ranked).flatMapToInt(each -> IntStream.of(each.scoreRemaining())).toArray());
+    for (ListScanner scanner : ranked) {
+      scanFirstCopies(scanner, scanner.scoreRemaining());
+    }
   }
 
   /// Probes lists by the rules of [IvfIndex]. They hardly depend on `k`, and the margin is safe, so
@@ -380,12 +444,11 @@ public final class ClusteredSearcher implements AutoCloseable {
 
   private void probe(int k, SearchParams params) {
     int requested = 0;
-    for (Part part : parts) {
-      requested += part.index().requestedLists(params);
+    for (ListScanner scanner : scanners) {
+      requested += scanner.requestedLists(params);
     }
     float effort = requested == listCount ? MAX_EFFORT : effort(k, params);
-    boolean scansAll =
-        acceptsFew || firstIds[scanners.length] <= MAX_SCANNED_ROWS || effort == MAX_EFFORT;
+    boolean scansAll = acceptsFew || isCheapToScan || effort == MAX_EFFORT;
     boolean requestsMost = 2L * requested >= listCount;
     margin = scansAll && requestsMost ? THOROUGH_MARGIN : margin(k, params, effort);
     usesSecondCopies = !scansAll;
@@ -401,19 +464,32 @@ public final class ClusteredSearcher implements AutoCloseable {
     int unguidedRows = 0;
     for (ListScanner[] group : groups) {
       startRanking(group);
-      scratch.stop.reset(params.depthOf(k), scratch.candidates.radius(), effort, rankedLists);
+      startStopRule(params.depthOf(k), params.isRange(), effort);
       boolean hasStopped = probeUntilStop((int) ((long) requested * rankedLists / listCount));
       unguidedRows += hasStopped ? scanUnguidedParts(effort) : rowsOf(group);
     }
-    if (unguidedRows > firstIds[scanners.length] / 2) {
+    if (unguidedRows > rowCount() / 2) {
       WorkScope.countUnguidedQuery();
+    }
+  }
+
+  private void startStopRule(int hits, boolean isRange, float effort) {
+    boolean hasSecondCopies = ranked[0].usesSecondCopies();
+    boolean isUntried = hasSecondCopies && Arrays.stream(ranked).anyMatch(ListScanner::isShared);
+    int lists = isUntried ? Math.max(MIN_BUDGETED_LISTS, rankedLists) : rankedLists;
+    scratch.stop.reset(hits, scratch.candidates.radius(), effort, lists);
+    // With one copy, the hits that a limit would lose are too many.
+    if (hasSecondCopies && !isRange) {
+      scratch.stop.limit(effort, acceptedShare, ranked.length);
     }
   }
 
   private static int rowsOf(ListScanner[] group) {
     int rows = 0;
     for (ListScanner scanner : group) {
-      rows += scanner.rows().count();
+      for (PartScanner part : scanner.parts()) {
+        rows += part.index.rows();
+      }
     }
     return rows;
   }
@@ -431,21 +507,28 @@ public final class ClusteredSearcher implements AutoCloseable {
 
   /// Scans the rest of each part whose centroids the query does not resemble. If its rows cluster
   /// by something that the query lacks, its hits can be in any list, and the rows that the search
-  /// has seen give no sign of them. The centroids of other parts are no evidence about this one.
+  /// has seen give no sign of them. The centroids of other parts' rows are no evidence about this
+  /// one, even if the parts share their lists.
   ///
   /// @return the number of rows in such parts
   private int scanUnguidedParts(float effort) {
     double strictness = Math.pow(effort, STRICTNESS_EXPONENT);
     int unguidedRows = 0;
     for (ListScanner scanner : ranked) {
-      if (scanner.isGuided(strictness)) {
-        continue;
-      }
-      // The centroid with the best cosine may not have been scored yet.
-      int[] remaining = scanner.scoreRemaining();
-      if (!scanner.isGuided(strictness)) {
-        scanFirstCopies(scanner.keepInReach(remaining, scratch.candidates.floor()));
-        unguidedRows += scanner.rows().count();
+      int[] remaining = null;
+      for (PartScanner part : scanner.parts()) {
+        if (remaining == null && !scanner.isGuided(part, strictness)) {
+          // The centroid with the best cosine may not have been scored yet.
+          remaining = scanner.keepInReach(scanner.scoreRemaining(), scratch.candidates.floor());
+        }
+        if (remaining != null && !scanner.isGuided(part, strictness)) {
+          scanFirstCopies(scanner, part, remaining);
+          unguidedRows += part.index.rows();
+          // Only a segment's own lists can be tight, and be scanned again for that reason.
+          if (!part.index.lists().isShared()) {
+            scanner.markScanned(remaining);
+          }
+        }
       }
     }
     return unguidedRows;

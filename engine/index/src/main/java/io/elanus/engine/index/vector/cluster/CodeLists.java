@@ -1,12 +1,13 @@
 package io.elanus.engine.index.vector.cluster;
 
-import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RaBitQKernels;
 
-/// One copy of the rows of a [ClusteredIndex]: their codes, in the order of their lists. Each list
-/// starts with a new group.
+/// One copy of the rows of a [ClusteredIndex]: their codes, in the order of their lists.
+///
+/// A segment's own lists are *padded*: each starts with a new group. Shared lists are *packed*,
+/// because a small segment has only a few rows in each, so a group can hold the codes of several.
 ///
 /// The first and the second copies are stored apart, so that a search can leave the second ones on
 /// the disk, and a scan of all rows is sequential.
@@ -16,11 +17,10 @@ final class CodeLists {
   private static final int GROUP = RaBitQKernels.GROUP;
   static final int GROUP_ID_BYTES = GROUP * Integer.BYTES;
 
-  /// The rest of a longer list is left to the hardware prefetcher, so that it stays in the CPU
-  /// cache.
-  private static final int MAX_TOUCHED_BYTES = 64 << 10;
+  /// The rest of a longer list is left to the hardware prefetcher, which reads it during the scan.
+  private static final int MAX_TOUCHED_BYTES = 4096;
 
-  private final int[] firstGroups;
+  private final int[] starts;
   private final int groupBytes;
   private final PagedMemory codes;
   private final PagedMemory rowIds;
@@ -29,10 +29,10 @@ final class CodeLists {
 
   /// Wraps the memory of the lists.
   ///
-  /// @param firstGroups the first group of each list, followed by the number of groups
+  /// @param starts the first position of each list, followed by the end of the last one
   /// @param rowIds the int32 row at each position, or [ClusteredIndex#NONE] for padding
-  CodeLists(int[] firstGroups, int groupBytes, PagedMemory codes, PagedMemory rowIds) {
-    this.firstGroups = firstGroups;
+  CodeLists(int[] starts, int groupBytes, PagedMemory codes, PagedMemory rowIds) {
+    this.starts = starts;
     this.groupBytes = groupBytes;
     this.codes = codes;
     this.rowIds = rowIds;
@@ -40,16 +40,37 @@ final class CodeLists {
     rowIdsAddress = NativeMemory.addressOf(rowIds.unverified());
   }
 
-  int firstGroup(int list) {
-    return firstGroups[list];
+  int lists() {
+    return starts.length - 1;
   }
 
+  /// Returns the first position of a list, or the end of the last one for [#lists].
+  int start(int list) {
+    return starts[list];
+  }
+
+  boolean isEmpty(int list) {
+    return starts[list] == starts[list + 1];
+  }
+
+  int firstGroup(int list) {
+    return starts[list] / GROUP;
+  }
+
+  /// Returns the group after the last one with a position of the list, or else [#firstGroup].
   int endGroup(int list) {
-    return firstGroups[list + 1];
+    return isEmpty(list) ? firstGroup(list) : (starts[list + 1] + GROUP - 1) / GROUP;
+  }
+
+  /// Returns the mask of a list's lanes in one of its groups.
+  int lanesOf(int list, int group) {
+    int before = Math.max(0, starts[list] - GROUP * group);
+    int after = Math.max(0, GROUP * (group + 1) - starts[list + 1]);
+    return -1 << before & -1 >>> after;
   }
 
   int groups() {
-    return firstGroups[firstGroups.length - 1];
+    return Math.ceilDiv(starts[lists()], GROUP);
   }
 
   PagedMemory codes() {
@@ -68,13 +89,11 @@ final class CodeLists {
     rowIds.verify(first * GROUP_ID_BYTES, groups * GROUP_ID_BYTES);
   }
 
-  /// Brings a readable list into the CPU cache; see [NativeMemory#touch]. A list is too short for
-  /// the hardware prefetcher, so this saves a sixth of a search.
+  /// Brings the start of a readable list into the CPU cache; see [NativeMemory#touch]. The misses
+  /// of all copies and segments of a list then overlap.
   int touch(int list) {
-    long first = firstGroup(list);
-    long groups = Math.min(endGroup(list) - first, MAX_TOUCHED_BYTES / groupBytes);
-    return NativeMemory.touch(rowIdsAddress + first * GROUP_ID_BYTES, groups * GROUP_ID_BYTES)
-        + NativeMemory.touch(codesAddress + first * groupBytes, groups * groupBytes);
+    long bytes = (long) (endGroup(list) - firstGroup(list)) * groupBytes;
+    return NativeMemory.touch(addressOf(firstGroup(list)), Math.min(MAX_TOUCHED_BYTES, bytes));
   }
 
   /// Returns whether [#verify] would start a request to the object store.
@@ -107,19 +126,18 @@ final class CodeLists {
     return NativeMemory.indexAt(rowIdsAddress + (long) Integer.BYTES * position, rows);
   }
 
-  /// Returns the number of rows in a readable list.
+  /// Returns the number of rows in a list whose row ids are readable.
   int sizeOf(int list) {
-    IntArray ids = new IntArray(rowIds.unverified());
-    int start = GROUP * firstGroup(list);
-    int end = GROUP * endGroup(list);
-    while (end > start && ids.get(end - 1) == ClusteredIndex.NONE) {
+    int end = starts[list + 1];
+    while (end > starts[list]
+        && NativeMemory.intAt(rowIdsAddress + Integer.BYTES * (end - 1L)) == ClusteredIndex.NONE) {
       end--;
     }
-    return end - start;
+    return end - starts[list];
   }
 
   long sizeBytes() {
-    return (long) Integer.BYTES * firstGroups.length
+    return (long) Integer.BYTES * starts.length
         + codes.unverified().byteSize()
         + rowIds.unverified().byteSize();
   }

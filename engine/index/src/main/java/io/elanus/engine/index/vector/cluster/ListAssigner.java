@@ -13,7 +13,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import org.jspecify.annotations.Nullable;
 
-/// Chooses the two lists of each row of a large segment.
+/// Chooses the two lists of each row.
 ///
 /// The first is the nearest of all lists. The training compares a row only with the lists near it
 /// in a hierarchy, which misses that one for a fifth of the rows.
@@ -25,11 +25,19 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 final class ListAssigner {
+  /// The first list of a row that has yet to get one.
+  static final int UNASSIGNED = -2;
+
   private static final ArrayKernels KERNELS = ArrayKernels.BEST;
 
   /// About this many lists with the best estimates get an exact distance. The recall was the same
   /// for 48 and 96.
   private static final int CANDIDATES = 64;
+
+  /// More lists get one, up to about this many, while an estimate exceeds the best exact priority.
+  /// The estimates are too coarse for centroids that lie much closer to each other than to the
+  /// center.
+  private static final int MAX_CANDIDATES = 1024;
 
   /// The weight `λ`. The recall was the same from 1 to 3.
   private static final float PARALLEL_WEIGHT = 2;
@@ -64,9 +72,8 @@ final class ListAssigner {
 
   /// Chooses the lists of all rows.
   ///
-  /// @param first holds the list that the training has chosen for each row, and receives a nearer
-  ///   one if there is any
-  /// @param second receives the second list of each row, or [ClusteredIndex#NONE]
+  /// @param first receives the nearest list of each row that is [#UNASSIGNED]
+  /// @param second receives the second list of these rows, or [ClusteredIndex#NONE]
   void assign(IntArray first, IntArray second, BuildContext context) {
     ParallelRows.run(0, rows.count(), context, () -> new Worker(first, second));
   }
@@ -95,39 +102,48 @@ final class ListAssigner {
 
     @Override
     public void work(int row) {
-      int secondList = ClusteredIndex.NONE;
-      if (first.get(row) != ClusteredIndex.NONE) {
+      if (first.get(row) == UNASSIGNED) {
         reader.readPoint(row, point);
-        selectCandidates(first.get(row));
         int nearest = findNearest();
         first.set(row, lists[nearest]);
-        secondList = chooseSecond(nearest);
+        second.set(row, chooseSecond(nearest));
       }
-      second.set(row, secondList);
     }
 
-    /// The trained list is always a candidate, because the estimates ignore the lengths, and are
-    /// too coarse for centroids that lie much closer to each other than to the center.
-    private void selectCandidates(int trained) {
-      table.fill(point, point.length);
-      codes.estimate(table, /* base= */ 0, selector.reset(codes.paddedCount()), /* pos= */ 0);
-      count = selector.selectNext(CANDIDATES);
-      System.arraycopy(selector.selected(), 0, lists, 1, count++);
-      lists[0] = trained;
-    }
-
-    /// Fills `squaredDistances`, and returns the index of the nearest candidate.
+    /// Selects the candidates, fills `squaredDistances`, and returns the index of the nearest.
     private int findNearest() {
-      multiplyCandidatesBy(point);
       float squaredNorm = KERNELS.dot(point, point, point.length);
       float length = (float) Math.sqrt(squaredNorm);
+      estimate(squaredNorm, length);
+      count = 0;
       int nearest = 0;
-      for (int i = 0; i < count; i++) {
-        float gap = lengths == null ? 0 : length - lengths[lists[i]];
-        squaredDistances[i] = squaredNorm - codes.priority(lists[i], dots[i]) + gap * gap;
-        nearest = squaredDistances[i] < squaredDistances[nearest] ? i : nearest;
-      }
+      do {
+        int added = selector.selectNext(Math.max(CANDIDATES, count));
+        System.arraycopy(selector.selected(), 0, lists, count, added);
+        // A point whose estimates all overflow still needs a list.
+        count = Math.max(1, count + added);
+        multiplyCandidatesBy(point);
+        for (int i = 0; i < count; i++) {
+          float gap = lengths == null ? 0 : length - lengths[lists[i]];
+          squaredDistances[i] = squaredNorm - codes.priority(lists[i], dots[i]) + gap * gap;
+          nearest = squaredDistances[i] < squaredDistances[nearest] ? i : nearest;
+        }
+      } while (-squaredDistances[nearest] < selector.threshold()
+          && !selector.isExhausted()
+          && count < MAX_CANDIDATES);
       return nearest;
+    }
+
+    /// Gives the selector the negated estimate of the squared distance to each centroid.
+    private void estimate(float squaredNorm, float length) {
+      table.fill(point, point.length);
+      float[] estimates = selector.reset(codes.paddedCount());
+      codes.estimate(table, -squaredNorm, estimates, /* pos= */ 0);
+      if (lengths != null) {
+        for (int list = 0; list < lengths.length; list++) {
+          estimates[list] -= (length - lengths[list]) * (length - lengths[list]);
+        }
+      }
     }
 
     /// Returns the second list, or [ClusteredIndex#NONE].

@@ -7,8 +7,8 @@ import io.elanus.engine.index.vector.dense.QueryBatch;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RaBitQKernels;
 import io.elanus.engine.index.vector.rabitq.RaBitQQuery;
+import io.elanus.engine.index.vector.rabitq.RaBitQSpace;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 
@@ -16,8 +16,10 @@ import java.util.stream.IntStream;
 final class ListBounds implements CodeBounds {
   private static final int GROUP = RaBitQKernels.GROUP;
   private static final int SAMPLE_CODES = 128;
+  private static final int MIN_LIST_ROWS = 8;
 
   private final ClusteredIndex index;
+  private final RaBitQSpace space;
   private final Centroids centroids;
   private final CodeLists copies;
   private final RaBitQQuery query = new RaBitQQuery();
@@ -31,18 +33,34 @@ final class ListBounds implements CodeBounds {
 
   ListBounds(ClusteredIndex index) {
     this.index = index;
-    centroids = index.centroids();
-    copies = index.firstCopies();
-    WorkScope.reserve(16L * (centroids.count() + index.space().dim()));
-    centroid = new float[index.space().dim()];
+    centroids = index.lists().codebook().centroids();
+    copies = index.lists().first();
+    space = index.lists().space();
+    WorkScope.reserve(16L * (centroids.count() + space.dim()));
+    centroid = new float[space.dim()];
     point = NativeMemory.allocate((long) Float.BYTES * centroid.length);
     lists = IntStream.range(0, centroids.count()).toArray();
     dots = new float[lists.length + 3];
   }
 
+  /// Returns whether bounds cost less than scoring the rows. They do not if each list needs a pass
+  /// over its centroid, and the segment has only a few rows in it.
+  static boolean pay(ClusteredIndex index) {
+    InvertedLists lists = index.lists();
+    return !lists.isShared()
+        || !hasPeaks(lists.space())
+        || index.rows() / MIN_LIST_ROWS >= lists.count();
+  }
+
+  /// The rotation mixes all of a power of two of dimensions, so peaks are then random, and the
+  /// margin covers them.
+  private static boolean hasPeaks(RaBitQSpace space) {
+    return Integer.bitCount(space.dim()) > 1;
+  }
+
   @Override
   public boolean prepare(QueryBatch queries, int q) {
-    if (!query.prepare(index.space(), index.vectorRows(), queries.address(q), queries.factor(q))
+    if (!query.prepare(space, index.vectorRows(), queries.address(q), queries.factor(q))
         || !Float.isFinite(query.length())) {
       return false;
     }
@@ -69,12 +87,13 @@ final class ListBounds implements CodeBounds {
     int list = 0;
     for (int i = 0; i < sample.length; i++) {
       int group = (int) ((long) copies.groups() * i / sample.length);
-      while (copies.endGroup(list) <= group) {
+      int position = Math.min(GROUP * group + i % GROUP, copies.start(lists.length) - 1);
+      while (copies.start(list + 1) <= position) {
         list++;
       }
       setAnchor(list, margin);
       query.upperBounds(load(group, group + 1), /* floor= */ 0, bounds, 0);
-      sample[i] = bounds[i % GROUP];
+      sample[i] = bounds[position % GROUP];
     }
     Arrays.sort(sample);
     return query.toSimilarity(sample[(int) ((1 - share) * (sample.length - 1))]);
@@ -101,26 +120,25 @@ final class ListBounds implements CodeBounds {
   private void setAnchor(int list, float margin) {
     query.setAnchor(dots[list], centroids.squaredNorm(list), centroids.dotCenter(list), margin);
     if (margin >= STRICT_MARGIN) {
-      if (Integer.bitCount(centroid.length) == 1) {
-        // The rotation mixes all dimensions, so peaks are random and the margin covers them. An
-        // anchor that equals the query adds nothing for them.
-        MemorySegment.copy(point, ValueLayout.JAVA_FLOAT, 0, centroid, 0, centroid.length);
-      } else {
+      if (hasPeaks(space)) {
         centroids.copyPoint(list, centroid);
       }
-      query.widenBounds(centroid, margin);
+      query.widenBounds(hasPeaks(space) ? centroid : null, margin);
     }
   }
 
   /// Loads the groups `[first, end)`, and returns the address of the first.
   private long load(int first, int end) {
-    long groupBytes = index.space().groupBytes();
+    long groupBytes = space.groupBytes();
     copies.codes().load(first * groupBytes, (end - first) * groupBytes);
     return copies.addressOf(first);
   }
 
   private void scanList(int list, float margin, float floor, Sink sink) {
     WorkScope.checkCancelled();
+    if (copies.isEmpty(list)) {
+      return;
+    }
     setAnchor(list, margin);
     // Finite, so that the infinite bound of a row that cannot be estimated exceeds it.
     float limit = Math.min(query.toEstimate(floor), Float.MAX_VALUE);
@@ -128,14 +146,14 @@ final class ListBounds implements CodeBounds {
     int end = copies.endGroup(list);
     long address = load(first, end);
     int rows = index.rows();
-    for (int group = first; group < end; group++, address += index.space().groupBytes()) {
-      for (int lanes = query.upperBounds(address, limit, bounds, 0);
+    for (int group = first; group < end; group++, address += space.groupBytes()) {
+      for (int lanes = query.upperBounds(address, limit, bounds, 0) & copies.lanesOf(list, group);
           lanes != 0;
           lanes &= lanes - 1) {
         int lane = Integer.numberOfTrailingZeros(lanes);
         sink.accept(copies.rowAt(GROUP * group + lane, rows), query.toSimilarity(bounds[lane]));
       }
     }
-    WorkScope.countScanned((long) GROUP * (end - first));
+    WorkScope.countScanned(copies.start(list + 1) - (long) copies.start(list));
   }
 }

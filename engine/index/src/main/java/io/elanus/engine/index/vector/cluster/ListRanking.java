@@ -5,19 +5,19 @@ import io.elanus.engine.index.vector.util.LongHeap;
 import io.elanus.engine.index.vector.util.ScoredId;
 import java.util.Arrays;
 
-/// Orders the lists of all parts of a search by their priority for a query, as far as the search
-/// asks for them.
+/// Orders the lists of all codebooks of a search by their priority for a query, as far as the
+/// search asks for them.
 ///
 /// Lists are ranked as rows are. The [codes of the centroids][CentroidCodes] give an upper bound of
 /// every priority, and only the lists with the highest bounds get an exact one. A list takes the
 /// next rank once its exact priority reaches all remaining bounds.
 ///
-/// A *list id* is the number of a list plus the [first id][ListScanner#firstList] of its part.
+/// A *list id* is the number of a list plus the [first id][ListScanner#firstList] of its scanner.
 ///
 /// Not thread-safe. Instances are reusable.
 final class ListRanking {
   /// The heap for one list.
-  static final int LIST_BYTES = 32;
+  static final int LIST_BYTES = 36;
 
   /// The number of exact priorities that are computed first. Each further batch adds half.
   private static final int FIRST_BATCH = 64;

@@ -2,7 +2,7 @@ package io.elanus.engine.index.vector.cluster;
 
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.work.WorkScope;
-import io.elanus.engine.index.vector.RowSet;
+import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.dense.QueryBatch;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
@@ -13,75 +13,55 @@ import io.elanus.engine.index.vector.util.ScoredId;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.Objects;
+import java.util.List;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
-/// Scores and scans the lists of one index under one filter, for one query at a time.
+/// Scores and scans the lists of one [Codebook] in the indexes that share it, for one query at a
+/// time. The query is prepared and each centroid is scored once for all of them.
 ///
 /// Not thread-safe.
 final class ListScanner {
   private static final int GROUP = RaBitQKernels.GROUP;
 
-  /// A filter that accepts at most one in this many rows is translated to the order of the first
-  /// copies, so that lists and groups without an accepted row are skipped. Other filters are
-  /// checked only for the few rows whose bounds are competitive.
-  private static final int SELECTIVE_RATIO = 8;
-
-  /// The codes of a group take as much memory as one float32 row, and longer to process. If a
-  /// filter accepts at most one in this many rows, it is therefore cheaper to score them all.
-  private static final int SPARSE_RATIO = GROUP / 2;
-
   /// The distance between the estimate of a priority and its bound, in standard deviations. A
   /// failed bound only delays a list. Margins from 0.5 to 2 gave the same recall.
   private static final float RANKING_MARGIN = 1;
 
-  /// The centroid of a smaller list resembles its rows by chance.
-  private static final int MIN_TYPICAL_ROWS = 16;
-
   /// A query is like the rows if its cosine with some centroid exceeds what the best of as many
-  /// random directions reaches, and this share of [ClusteredIndex#ownCosine]. Of the queries that
-  /// came from the distribution of a large segment, 0.2% stayed below it. Of those that lacked the
-  /// title by which the rows clustered, two thirds did, and the [StopRule] covered the others.
+  /// random directions reaches, and this share of [Codebook#ownCosine]. Of the queries that came
+  /// from the distribution of a large segment, 0.2% stayed below it. Of those that lacked the title
+  /// by which the rows clustered, two thirds did, and the [StopRule] covered the others.
   private static final float MIN_OWN_SHARE = 0.55f;
+
+  /// A scan reads this many lists ahead, so that a small cache does not evict them before their
+  /// turn.
+  private static final int SCAN_BATCH_LISTS = 1024;
 
   /// The number of centroids that are scored together.
   private static final int BATCH = 64;
 
-  private final ClusteredIndex index;
+  private final PartScanner[] parts;
+  private final Codebook codebook;
   private final Centroids centroids;
-  private final CodeLists firstCopies;
-
-  /// Null if the index has none, or if this search does not use them.
-  private final @Nullable CodeLists secondCopies;
-
+  private final boolean isShared;
   private final boolean isCold;
-  private final @Nullable RowSet filter;
+  private final boolean isRemote;
 
-  /// The filter if its rows are scored without the lists, and otherwise null.
-  private final @Nullable RowSet scoredRows;
-
-  /// The ids of the index's first row and first list among those of all scanners.
-  private final int firstId;
-
+  /// The id of the first list among those of all scanners.
   private final int firstList;
-
-  /// The accepted lanes of each group of first copies if the filter is selective.
-  private final int @Nullable [] acceptedLanes;
-
-  /// Like [ClusteredIndex#sizes], but without the rows that a selective filter rejects.
-  private final int[] sizes;
 
   private final Buffers buffers;
   private final RaBitQQuery query;
   private final BitSet scanned = new BitSet();
+  private final BitSet isScored = new BitSet();
   private int batchSize;
 
-  /// False if all rows that the lists could yield have become candidates without them.
+  /// False if all rows have become candidates, because the codes cannot bound this query.
   private boolean usesLists;
 
-  /// What the query adds to all priorities, which makes them comparable with those of other parts.
+  /// What the query adds to all priorities, which makes them comparable with those of other
+  /// scanners.
   private float basePriority;
 
   /// The share of the current margin that makes one standard deviation, by which the [StopRule]
@@ -91,8 +71,8 @@ final class ListScanner {
   /// and the sample would consist of those with the smallest errors, from the nearest lists.
   private float discount;
 
-  /// The largest projection of the query's point on the direction of a scored centroid.
-  private float bestProjection;
+  /// The number of lists whose centroids have been scored; see [Buffers#scored].
+  private int scoredCount;
 
   /// The memory that the scanners of a search share, and that later searches reuse.
   static final class Buffers {
@@ -104,6 +84,9 @@ final class ListScanner {
     /// By list id, the dot product of the points of the query and of a scored centroid.
     private float[] dots = {};
 
+    /// From each scanner's first list id on, the lists that it has scored, about the best first.
+    private int[] scored = {};
+
     /// Receives the results of [CodeLists#touch], so that the compiler keeps its loads.
     @SuppressWarnings("UnusedVariable")
     private int sink;
@@ -114,135 +97,102 @@ final class ListScanner {
       }
       if (dots.length < listIds) {
         dots = new float[listIds];
+        scored = new int[listIds];
       }
     }
 
     long sizeBytes() {
-      return (long) Float.BYTES * dots.length;
+      return (long) (Float.BYTES + Integer.BYTES) * dots.length;
     }
   }
 
-  /// Creates a scanner.
+  /// Creates a scanner. May wait for the codebook, or find it corrupt.
   ///
-  /// @param acceptsFew whether the filters of all parts together accept so few rows that a search
-  ///   considers every one of them
-  ListScanner(
-      ClusteredSearcher.Part part,
-      int firstId,
-      int firstList,
-      RaBitQQuery query,
-      Buffers buffers,
-      boolean acceptsFew) {
-    index = part.index();
-    centroids = index.centroids();
-    firstCopies = index.firstCopies();
-    RowSet rows = part.filter();
-    index.vectorRows().checkFilter(rows);
-    filter = rows == null || rows.isFull() ? null : rows;
-    this.firstId = firstId;
+  /// @param parts those that have the same codebook, and that all use second copies or do not
+  ListScanner(List<PartScanner> parts, int firstList, RaBitQQuery query, Buffers buffers) {
+    this.parts = parts.toArray(PartScanner[]::new);
+    // The largest index is replaced least often, so its copy of the codebook stays in memory.
+    PartScanner largest = this.parts[0];
+    boolean cold = false;
+    boolean remote = false;
+    for (PartScanner part : this.parts) {
+      largest = part.index.rows() > largest.index.rows() ? part : largest;
+      cold |= part.isCold();
+      remote |= part.firstCopies().codes().isRemote();
+      remote |= part.secondCopies() != null && part.secondCopies().codes().isRemote();
+    }
+    codebook = largest.index.lists().codebook();
+    centroids = codebook.centroids();
+    isShared = largest.index.lists().isShared();
+    isCold = cold;
+    isRemote = remote;
     this.firstList = firstList;
     this.query = query;
     this.buffers = buffers;
-    // On a disk or in an object store, the codes save most reads of the vectors.
-    boolean isScored =
-        acceptsFew
-            && filter != null
-            && filter.cardinality() <= index.rows() / SPARSE_RATIO
-            && index.vectorRows().isWarm();
-    scoredRows = isScored ? filter : null;
-    acceptedLanes = !isScored && isSelective(index, filter) ? lanesOf(index, filter) : null;
-    sizes = acceptedLanes == null ? index.sizes() : countAccepted(acceptedLanes);
-    // A search that waits for its vectors gains little from the second copies, and they would take
-    // memory from the first ones.
-    isCold = index.vectorRows().isCold();
-    secondCopies = isCold || acceptedLanes != null ? null : index.secondCopies();
   }
 
   /// Returns the heap that a scanner, its query and the ranking of its lists need.
-  static long sizeBytes(ClusteredSearcher.Part part) {
-    ClusteredIndex index = part.index();
-    long lists = index.centroidCodes().paddedCount();
-    long lanes = isSelective(index, part.filter()) ? index.firstCopies().groups() + lists : 0;
-    return 512 + 4 * lanes + ListRanking.LIST_BYTES * lists + 8L * index.space().dim();
+  static long sizeBytes(InvertedLists lists) {
+    return 256
+        + ListRanking.LIST_BYTES * (lists.count() + (long) GROUP)
+        + 12L * lists.space().dim();
   }
 
-  private static boolean isSelective(ClusteredIndex index, @Nullable RowSet filter) {
-    return filter != null && filter.cardinality() <= index.rows() / SELECTIVE_RATIO;
+  private VectorRows rows() {
+    return parts[0].rows();
   }
 
-  private static int[] lanesOf(ClusteredIndex index, @Nullable RowSet filter) {
-    int[] lanes = new int[index.firstCopies().groups()];
-    long[] words = Objects.requireNonNull(filter).words();
-    long positions = NativeMemory.addressOf(index.positions().memory());
-    for (int w = 0; w < words.length; w++) {
-      for (long bits = words[w]; bits != 0; bits &= bits - 1) {
-        int row = w * Long.SIZE + Long.numberOfTrailingZeros(bits);
-        int position = NativeMemory.intAt(positions + (long) Integer.BYTES * row);
-        if (position != ClusteredIndex.NONE) {
-          lanes[position / GROUP] |= 1 << position;
-        }
-      }
-    }
-    return lanes;
-  }
-
-  private int[] countAccepted(int[] lanes) {
-    int[] counts = new int[centroids.count()];
-    for (int list = 0; list < counts.length; list++) {
-      for (int group = firstCopies.firstGroup(list); group < firstCopies.endGroup(list); group++) {
-        counts[list] += Integer.bitCount(lanes[group]);
-      }
-    }
-    return counts;
-  }
-
-  VectorRows rows() {
-    return index.vectorRows();
+  /// Returns the parts. The caller must not modify them.
+  PartScanner[] parts() {
+    return parts;
   }
 
   int lists() {
     return centroids.count();
   }
 
-  /// Returns whether the list with this id belongs to this index.
+  /// Returns the id after those of this scanner's lists and their padding.
+  int endListId() {
+    return firstList + codebook.codes().paddedCount();
+  }
+
+  /// Returns whether the list with this id belongs to this scanner.
   boolean owns(int listId) {
     return listId >= firstList && listId < firstList + centroids.count();
   }
 
+  boolean isShared() {
+    return isShared;
+  }
+
   boolean usesSecondCopies() {
-    return secondCopies != null;
+    return parts[0].secondCopies() != null;
+  }
+
+  /// Returns the number of lists that `nprobe` requests.
+  int requestedLists(SearchParams params) {
+    int requested = 0;
+    for (PartScanner part : parts) {
+      requested = Math.max(requested, part.index.requestedLists(params));
+    }
+    return requested;
   }
 
   /// Prepares a query, and adds the rows that no list covers to `candidates`.
   void start(QueryBatch queries, Candidates candidates) {
     scanned.clear();
-    bestProjection = 0;
-    usesLists =
-        scoredRows == null
-            && query.prepare(index.space(), rows(), queries.address(0), queries.factor(0));
-    if (scoredRows != null) {
-      candidates.scoreAll(scoredRows, firstId);
-    } else if (usesLists) {
-      for (int i = 0; i < rows().outliers().count(); i++) {
-        addUnbounded(rows().outliers().rowAt(i), candidates);
-      }
-    } else {
-      for (int row = 0; row < index.rows(); row++) {
-        addUnbounded(row, candidates);
-      }
-    }
-  }
-
-  private void addUnbounded(int row, Candidates candidates) {
-    if (filter == null || filter.contains(row)) {
-      candidates.add(firstId + row, Float.POSITIVE_INFINITY);
+    isScored.clear();
+    scoredCount = 0;
+    usesLists = query.prepare(codebook.space(), rows(), queries.address(0), queries.factor(0));
+    for (PartScanner part : parts) {
+      WorkScope.checkCancelled();
+      part.start(usesLists, candidates);
     }
   }
 
   /// Stores an upper bound of each list's priority at its id.
   void boundPriorities(float[] bounds) {
-    CentroidCodes codes = index.centroidCodes();
-    int end = firstList + codes.paddedCount();
+    int end = endListId();
     if (!usesLists) {
       Arrays.fill(bounds, firstList, end, Float.NEGATIVE_INFINITY);
       return;
@@ -251,9 +201,9 @@ final class ListScanner {
     basePriority =
         isInnerProduct ? 2 * query.similarityTo(0, 0, 0) : -query.squaredDistanceTo(0, 0);
     query.setAnchor(/* dot= */ 0, /* squaredNorm= */ 0, /* dotCenter= */ 0, RANKING_MARGIN);
-    codes.estimate(query.table(), basePriority, bounds, firstList);
+    codebook.codes().estimate(query.table(), basePriority, bounds, firstList);
     if (isInnerProduct) {
-      // Each part scales the query to the length of its own rows.
+      // Each codebook scales the query to the length of its own rows.
       for (int id = firstList; id < end; id++) {
         bounds[id] = query.toSimilarity(bounds[id]);
       }
@@ -263,7 +213,7 @@ final class ListScanner {
   /// Adds a list to `queue` with its exact priority, at the latest in [#flush]. Ignores a list
   /// without an accepted row.
   void enqueue(int listId, LongHeap queue) {
-    if (sizes[listId - firstList] > 0) {
+    if (hasRows(listId - firstList, /* withSecondCopies= */ true)) {
       buffers.batch[batchSize++] = listId - firstList;
       if (batchSize == BATCH) {
         flush(queue);
@@ -271,11 +221,20 @@ final class ListScanner {
     }
   }
 
+  private boolean hasRows(int list, boolean withSecondCopies) {
+    for (PartScanner part : parts) {
+      if (part.hasRows(list, withSecondCopies)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   void flush(LongHeap queue) {
     int count = scoreBatch();
     for (int i = 0; i < count; i++) {
       int list = buffers.batch[i];
-      float priority = basePriority + index.centroidCodes().priority(list, buffers.batchDots[i]);
+      float priority = basePriority + codebook.codes().priority(list, buffers.batchDots[i]);
       queue.push(ScoredId.pack(query.toSimilarity(priority), firstList + list));
     }
   }
@@ -290,13 +249,10 @@ final class ListScanner {
     }
     for (int i = 0; i < count; i++) {
       int list = buffers.batch[i];
-      float dot = buffers.batchDots[i];
-      buffers.dots[firstList + list] = dot;
-      if (sizes[list] >= (acceptedLanes == null ? MIN_TYPICAL_ROWS : 1)) {
-        float norm = (float) Math.sqrt(centroids.squaredNorm(list) + Float.MIN_NORMAL);
-        if (dot > bestProjection * norm) {
-          bestProjection = dot / norm;
-        }
+      buffers.dots[firstList + list] = buffers.batchDots[i];
+      if (!isScored.get(list)) {
+        isScored.set(list);
+        buffers.scored[firstList + scoredCount++] = list;
       }
     }
     return count;
@@ -310,7 +266,7 @@ final class ListScanner {
 
   /// Like [#scoreRemaining()], but only for the tight lists.
   int[] scoreRemainingTight() {
-    int[] tight = index.tightLists();
+    int[] tight = codebook.tightLists();
     return scoreRemaining(tight.length, i -> tight[i]);
   }
 
@@ -319,10 +275,10 @@ final class ListScanner {
     int count = 0;
     for (int i = 0; i < ids.length; i++) {
       int list = listAt.applyAsInt(i);
-      if (sizes[list] > 0 && !scanned.get(list)) {
+      if (!scanned.get(list) && hasRows(list, /* withSecondCopies= */ false)) {
         ids[count++] = firstList + list;
-        buffers.batch[batchSize++] = list;
-        if (batchSize == BATCH) {
+        buffers.batch[batchSize] = list;
+        if (!isScored.get(list) && ++batchSize == BATCH) {
           scoreBatch();
         }
       }
@@ -331,19 +287,29 @@ final class ListScanner {
     return Arrays.copyOf(ids, count);
   }
 
-  /// Returns whether the query resembles one of the scored centroids as the rows do.
+  /// Returns whether the query resembles a scored centroid of the rows of `part` as these do.
   ///
   /// @param strictness scales the cosine that this takes
-  boolean isGuided(double strictness) {
-    double chance = Math.sqrt(2 * Math.log(centroids.count()) / index.space().dim());
-    double minCosine = strictness * Math.max(chance, MIN_OWN_SHARE * index.ownCosine());
-    return bestProjection >= minCosine * Math.sqrt(query.squaredDistanceTo(0, 0));
+  boolean isGuided(PartScanner part, double strictness) {
+    double chance = Math.sqrt(2 * Math.log(centroids.count()) / centroids.dim());
+    float ownCosine = part.index.lists().ownCosine(codebook);
+    double minCosine = strictness * Math.max(chance, MIN_OWN_SHARE * ownCosine);
+    double minProjection = minCosine * Math.sqrt(query.squaredDistanceTo(0, 0));
+    for (int i = 0; i < scoredCount; i++) {
+      int list = buffers.scored[firstList + i];
+      double norm = Math.sqrt(centroids.squaredNorm(list) + Float.MIN_NORMAL);
+      if (buffers.dots[firstList + list] >= minProjection * norm
+          && part.isTypical(list, codebook)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /// Returns those of the scored lists in which a row within twice the radius could reach
-  /// `similarity`.
+  /// `similarity`. That is any shared list, because its radius says nothing about later rows.
   int[] keepInReach(int[] listIds, float similarity) {
-    return listIds.length == 0
+    return listIds.length == 0 || isShared
         ? listIds
         : IntStream.of(listIds).filter(id -> isInReach(id, similarity)).toArray();
   }
@@ -357,16 +323,11 @@ final class ListScanner {
     return mean + 2 * centroids.radius(list) * lever >= query.toEstimate(similarity);
   }
 
-  /// Counts the accepted first copies in a list that has been scanned.
+  /// Counts the accepted first copies in a list.
   int acceptedRows(int listId) {
-    int list = listId - firstList;
-    if (filter == null || acceptedLanes != null) {
-      return sizes[list];
-    }
     int count = 0;
-    for (int i = 0; i < sizes[list]; i++) {
-      int row = firstCopies.rowAt(GROUP * firstCopies.firstGroup(list) + i, index.rows());
-      count += filter.contains(row) ? 1 : 0;
+    for (PartScanner part : parts) {
+      count += part.acceptedRows(listId - firstList);
     }
     return count;
   }
@@ -378,19 +339,21 @@ final class ListScanner {
 
   /// Returns whether a scan of the list would start a request to the object store.
   boolean needsFetch(int listId, boolean withSecondCopies) {
-    int list = listId - firstList;
-    return firstCopies.needsFetch(list)
-        || (withSecondCopies && secondCopies != null && secondCopies.needsFetch(list));
+    for (int i = 0; isRemote && i < parts.length; i++) {
+      if (parts[i].needsFetch(listId - firstList, withSecondCopies)) {
+        return true;
+      }
+    }
+    return false;
   }
 
-  /// Starts reading those of the lists that belong to this index.
+  /// Starts reading those of the lists that belong to this scanner.
   ///
   /// @param listIds in ascending order
   void prefetch(int[] listIds, boolean withSecondCopies) {
     int[] own = IntStream.of(listIds).filter(this::owns).map(id -> id - firstList).toArray();
-    firstCopies.prefetch(own);
-    if (withSecondCopies && secondCopies != null) {
-      secondCopies.prefetch(own);
+    for (PartScanner part : parts) {
+      part.prefetch(own, withSecondCopies);
     }
   }
 
@@ -401,45 +364,96 @@ final class ListScanner {
       int listId, float margin, boolean withSecondCopies, Candidates candidates, StopRule stop) {
     int list = listId - firstList;
     scanned.set(list);
-    // The rows of a tight list have similar codes, so a narrow margin would fail for all at once.
-    float used = centroids.isTight(list) ? Math.max(margin, RaBitQQuery.SAFE_MARGIN) : margin;
-    query.setAnchor(
-        buffers.dots[listId], centroids.squaredNorm(list), centroids.dotCenter(list), used);
-    boolean hasCeiling = candidates.ceiling() < Float.POSITIVE_INFINITY;
-    discount = rows().metric() == MetricType.IP || hasCeiling ? 0 : 1 / used;
-    CodeLists second = withSecondCopies ? secondCopies : null;
-    firstCopies.verify(list);
-    if (acceptedLanes == null) {
-      buffers.sink += firstCopies.touch(list);
+    setAnchor(list, margin, candidates);
+    for (PartScanner part : parts) {
+      CodeLists second = withSecondCopies ? part.secondCopies() : null;
+      buffers.sink += part.load(part.firstCopies(), list);
+      buffers.sink += second == null ? 0 : part.load(second, list);
     }
-    if (second != null) {
-      second.verify(list);
-      buffers.sink += second.touch(list);
+    int count = 0;
+    for (PartScanner part : parts) {
+      CodeLists second = withSecondCopies ? part.secondCopies() : null;
+      count += scan(part, part.firstCopies(), list, candidates, stop);
+      count += second == null ? 0 : scan(part, second, list, candidates, stop);
     }
-    scan(firstCopies, list, candidates, stop);
-    if (second != null) {
-      scan(second, list, candidates, stop);
-    }
+    WorkScope.countScanned(count);
   }
 
-  private void scan(CodeLists copies, int list, Candidates candidates, StopRule stop) {
+  /// Like [#scan], for the first copies that one part has in several lists.
+  ///
+  /// @param listIds lists that have not been scanned, in ascending order, and so in the order of
+  ///   their memory
+  void scanFirstCopies(
+      PartScanner part, int[] listIds, float margin, Candidates candidates, StopRule stop) {
+    CodeLists copies = part.firstCopies();
     int count = 0;
-    float floor = query.toEstimate(Math.min(candidates.floor(), stop.floor()));
-    for (int group = copies.firstGroup(list); group < copies.endGroup(list); group++) {
-      int lanes = acceptedLanes == null ? -1 : acceptedLanes[group];
-      if (lanes != 0) {
-        count += Integer.bitCount(lanes);
-        lanes &= query.upperBounds(copies.addressOf(group), floor, buffers.bounds, 0);
-        if (lanes != 0) {
-          offer(copies, group, lanes, candidates, stop);
-          floor = query.toEstimate(Math.min(candidates.floor(), stop.floor()));
-        }
+    for (int i = 0; i < listIds.length; i++) {
+      // A shared list may have a single row here, and a segment's own a great many.
+      if (!isShared || i % BATCH == 0) {
+        WorkScope.checkCancelled();
+      }
+      int list = listIds[i] - firstList;
+      if ((i % SCAN_BATCH_LISTS == 0 && part.isCold()) || copies.needsFetch(list)) {
+        int end = Math.min(listIds.length, i + SCAN_BATCH_LISTS);
+        copies.prefetch(Arrays.stream(listIds, i, end).map(id -> id - firstList).toArray());
+      }
+      if (!copies.isEmpty(list)) {
+        setAnchor(list, margin, candidates);
+        copies.verify(list);
+        count += scan(part, copies, list, candidates, stop);
       }
     }
     WorkScope.countScanned(count);
   }
 
-  private void offer(CodeLists copies, int group, int mask, Candidates candidates, StopRule stop) {
+  /// Keeps [#scoreRemaining] from returning these lists again.
+  void markScanned(int[] listIds) {
+    for (int id : listIds) {
+      scanned.set(id - firstList);
+    }
+  }
+
+  private void setAnchor(int list, float margin, Candidates candidates) {
+    // The rows of a tight list have similar codes, so a narrow margin would fail for all at once.
+    float used = centroids.isTight(list) ? Math.max(margin, RaBitQQuery.SAFE_MARGIN) : margin;
+    query.setAnchor(
+        buffers.dots[firstList + list],
+        centroids.squaredNorm(list),
+        centroids.dotCenter(list),
+        used);
+    boolean hasCeiling = candidates.ceiling() < Float.POSITIVE_INFINITY;
+    discount = codebook.metric() == MetricType.IP || hasCeiling ? 0 : 1 / used;
+  }
+
+  /// Returns the number of codes that it has scanned.
+  private int scan(
+      PartScanner part, CodeLists copies, int list, Candidates candidates, StopRule stop) {
+    int count = 0;
+    float floor = query.toEstimate(Math.min(candidates.floor(), stop.floor()));
+    for (int group = copies.firstGroup(list), end = copies.endGroup(list); group < end; group++) {
+      int lanes = part.lanesOf(copies, list, group);
+      if (lanes != 0) {
+        count += Integer.bitCount(lanes);
+        long address = copies.addressOf(group);
+        // The best lists have too many good rows for the heads of their codes to rule out a group.
+        boolean isRuledOut = !stop.isSampling() && !query.mayExceed(address, floor);
+        lanes &= isRuledOut ? 0 : query.upperBounds(address, floor, buffers.bounds, 0);
+        if (lanes != 0) {
+          offer(part, copies, group, lanes, candidates, stop);
+          floor = query.toEstimate(Math.min(candidates.floor(), stop.floor()));
+        }
+      }
+    }
+    return count;
+  }
+
+  private void offer(
+      PartScanner part,
+      CodeLists copies,
+      int group,
+      int mask,
+      Candidates candidates,
+      StopRule stop) {
     long address = copies.addressOf(group);
     float[] bounds = buffers.bounds;
     float ceiling = query.toEstimate(candidates.ceiling());
@@ -452,20 +466,20 @@ final class ListScanner {
       if (!isSampled && bound < candidates.floor()) {
         continue;
       }
-      int row = copies.rowAt(GROUP * group + lane, index.rows());
-      if (filter != null && !filter.contains(row)) {
+      int id = part.idAt(copies, GROUP * group + lane);
+      if (id == ClusteredIndex.NONE) {
         continue;
       }
       if (isSampled) {
-        stop.offer(firstId + row, sampled, RaBitQQuery.signatureOf(address, lane));
+        stop.offer(id, sampled, RaBitQQuery.signatureOf(address, lane));
       }
       if (estimate >= ceiling && query.lowerBoundOf(address, lane, bounds[lane]) > ceiling) {
         continue;
       }
-      if (secondCopies == null) {
-        candidates.add(firstId + row, bound);
+      if (part.secondCopies() == null) {
+        candidates.add(id, bound);
       } else {
-        candidates.addOnce(firstId + row, bound);
+        candidates.addOnce(id, bound);
       }
     }
   }

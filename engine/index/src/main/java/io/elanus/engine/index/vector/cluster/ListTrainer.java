@@ -21,8 +21,9 @@ import java.util.stream.IntStream;
 /// Runs k-means for thousands of lists. Their centroids are grouped under *parents*, and a row is
 /// compared only with the children of its nearest parents.
 ///
-/// Each iteration reads another part of the rows in ascending order, and the last one all of them,
-/// so the vectors need not fit in memory. The centroids are off the heap.
+/// Each iteration reads the rows in ascending order, so the vectors need not fit in memory. If
+/// there are many per list, all but the last read only a part of them. The centroids are off the
+/// heap.
 ///
 /// Not thread-safe. Assignments run on the threads of the build context.
 final class ListTrainer {
@@ -34,6 +35,15 @@ final class ListTrainer {
   private static final int NEAREST_PARENTS = 5;
 
   private static final int SAMPLED_ITERATIONS = 4;
+
+  /// The last iteration needs about this many rows per list, and the others half as many.
+  static final int SAMPLE_ROWS_PER_LIST = 64;
+
+  /// A list with at most this share of the mean number of rows is [moved][#rebalance].
+  private static final float SHORT_LIST = 0.25f;
+
+  /// It ends up this share of its former distance from a long list.
+  private static final float SPLIT_OFFSET = 1 / 256f;
 
   /// An iteration samples runs of this many rows, which a disk reads efficiently.
   private static final int RUN_ROWS = 64;
@@ -118,10 +128,15 @@ final class ListTrainer {
     for (int i = 0; i < rows.outliers().count(); i++) {
       lists.set(rows.outliers().rowAt(i), ClusteredIndex.NONE);
     }
+    long wanted = (long) SAMPLE_ROWS_PER_LIST / 2 * counts.length;
+    int parts = Math.clamp(Math.round((double) rows.count() / wanted), 1, SAMPLED_ITERATIONS);
     seed();
     for (int i = 0; i < SAMPLED_ITERATIONS; i++) {
-      int part = i;
-      iterate(at -> (at / RUN_ROWS * SAMPLED_ITERATIONS + part) * RUN_ROWS + at % RUN_ROWS);
+      int part = i % parts;
+      iterate(at -> (at / RUN_ROWS * parts + part) * RUN_ROWS + at % RUN_ROWS);
+      if (i < SAMPLED_ITERATIONS - 1) {
+        rebalance();
+      }
     }
     iterate(row -> row);
     int[] order = Arrays.stream(children).flatMapToInt(IntStream::of).toArray();
@@ -153,6 +168,27 @@ final class ListTrainer {
       }
     }
     counts = new int[hashes.size()];
+  }
+
+  /// Moves each list that has attracted few rows next to one of the longest, which the next
+  /// iteration then splits. Otherwise a fifth of the lists would stay almost empty, while searches
+  /// scan the long ones most often.
+  private void rebalance() {
+    long[] bySize = new long[counts.length];
+    Arrays.setAll(bySize, list -> (long) counts[list] << Integer.SIZE | list);
+    Arrays.sort(bySize);
+    double mean = IntStream.of(counts).average().orElse(0);
+    float[] point = new float[dim];
+    float[] old = new float[dim];
+    for (int i = 0; i < counts.length / 2; i++) {
+      int shortest = (int) bySize[i];
+      int longest = (int) bySize[counts.length - 1 - i];
+      if (counts[shortest] > SHORT_LIST * mean || counts[longest] < mean) {
+        return;
+      }
+      move(load(longest, point), load(shortest, old), 0, SPLIT_OFFSET);
+      store(shortest, point);
+    }
   }
 
   private float[] load(int list, float[] point) {

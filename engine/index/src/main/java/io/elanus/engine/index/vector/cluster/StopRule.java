@@ -17,6 +17,10 @@ import io.elanus.engine.index.vector.util.ScoredId;
 /// so dividing the rows into more lists or segments scales the budget as it scales the ranks. If
 /// the order says nothing, `m` is half of the scanned lists, and the budget is never used up.
 ///
+/// One query in a hundred would get over ten times the budget of a typical one, for a few more
+/// hits. A [limit][#limit] ends such a search sooner, but not before it has scanned four times `m`
+/// lists, so it too never ends one whose order says nothing.
+///
 /// The rule observes the search itself, so it needs no calibration for the data or the filter.
 /// docs/internals/vector-indexes.md has an example, and the measurements behind the constants.
 ///
@@ -31,6 +35,16 @@ final class StopRule {
 
   /// A shorter result is treated as one of this length, because one miss is a large share of it.
   private static final int MIN_HITS = 10;
+
+  /// The limit, as a multiple of the budget for a mean rank of 1. It costs 0.2% to 0.5% of the
+  /// hits.
+  private static final float LIMIT = 12;
+
+  /// The limit applies once the rank of the current list is this multiple of the mean rank.
+  private static final float MIN_RANK_RATIO = 4;
+
+  /// The mean rank grows with about this power of the number of rows that the sample spans.
+  private static final double DEPTH_EXPONENT = 0.6;
 
   /// Signatures that differ in at most this many bits belong to near-duplicates. Other rows of a
   /// list differ in about half of their 32 bits.
@@ -51,6 +65,8 @@ final class StopRule {
 
   /// The budget for a mean rank of 1.
   private double scale;
+
+  private double limit;
 
   /// The rank of the current list, from 1.
   private int rank;
@@ -74,14 +90,28 @@ final class StopRule {
     boolean isRange = radius > Float.NEGATIVE_INFINITY;
     double share = isRange ? 1 : (double) Math.max(MIN_HITS, hits) / capacity;
     scale = FACTOR * Math.sqrt(effort * Math.sqrt(lists * share));
+    limit = Double.POSITIVE_INFINITY;
     rank = 0;
     rankSum = 0;
     spent = 0;
   }
 
+  /// Limits the budget of a top-k search, until the next [#reset].
+  ///
+  /// @param acceptedShare the share of the rows that the filter accepts
+  /// @param codebooks the number of codebooks whose lists are ranked together
+  void limit(float effort, double acceptedShare, int codebooks) {
+    double depth = Math.pow((double) capacity / MIN_SAMPLE / acceptedShare, DEPTH_EXPONENT);
+    limit = LIMIT * scale * Math.sqrt(Math.max(1, effort)) * depth * codebooks;
+  }
+
   /// Stops sampling until the next [#reset], for a search that does not ask for [#remaining].
   void disable() {
     floor = Float.POSITIVE_INFINITY;
+  }
+
+  boolean isSampling() {
+    return floor < Float.POSITIVE_INFINITY;
   }
 
   /// Attributes the following estimates to the next list.
@@ -143,7 +173,11 @@ final class StopRule {
       return 1;
     }
     double root = Math.sqrt((double) rankSum / sample.size());
-    return (int) (scale * root * Math.sqrt(root)) - spent;
+    double budget = scale * root * Math.sqrt(root);
+    if (budget > limit) {
+      budget = Math.clamp(MIN_RANK_RATIO * root * root * spent / rank, limit, budget);
+    }
+    return (int) budget - spent;
   }
 
   long sizeBytes() {

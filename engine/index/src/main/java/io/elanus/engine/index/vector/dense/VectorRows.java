@@ -150,6 +150,13 @@ public final class VectorRows {
         : this;
   }
 
+  /// Wraps a column for a training, which leaves out the outliers. Both they and the norms are in
+  /// `workspace`.
+  public static VectorRows forTraining(Column column, MetricType metric, Workspace workspace) {
+    VectorRows rows = forBuild(column, metric, workspace);
+    return rows.withOutliers(Outliers.find(rows, workspace));
+  }
+
   VectorRows withOutliers(Outliers found) {
     return new VectorRows(column, metric, matrix, memory, norms, found);
   }

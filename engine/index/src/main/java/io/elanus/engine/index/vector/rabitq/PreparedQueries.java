@@ -23,7 +23,7 @@ public final class PreparedQueries {
       preparedFor = space;
     }
     if (q == queries.size()) {
-      WorkScope.reserve(2L * Float.BYTES * space.dim());
+      WorkScope.reserve(3L * Float.BYTES * space.dim());
       RaBitQQuery query = new RaBitQQuery();
       boolean canEstimate = query.prepare(space, rows, batch.address(q), batch.factor(q));
       if (canEstimate) {

@@ -99,6 +99,23 @@ public final class RaBitQEncoder {
     return squaredLength;
   }
 
+  /// Returns whether the code in a lane of the group at address `group` is that of `point` relative
+  /// to `anchor`. Two signs may differ, because another processor rounds differently.
+  public boolean isCodeOf(float[] point, float[] anchor, long group, int lane) {
+    System.arraycopy(point, 0, residual, 0, residual.length);
+    subtract(residual, anchor);
+    long address = group + RaBitQKernels.FACTOR_BYTES + RaBitQKernels.byteOf(lane);
+    int differences = 0;
+    for (int from = 0; from < space.dim && differences <= 2; from += Integer.SIZE) {
+      int bits = KERNELS.atLeast(residual, from, 0);
+      for (int shift = 0; shift < Integer.SIZE; shift += Byte.SIZE) {
+        differences += Integer.bitCount((bits >> shift ^ NativeMemory.byteAt(address)) & 0xFF);
+        address += RaBitQKernels.GROUP;
+      }
+    }
+    return differences <= 2;
+  }
+
   /// Marks a position that has no row.
   public void encodeEmpty(MemorySegment groups, int position) {
     groups.set(INT, factorsOffset(position), EMPTY);

@@ -10,6 +10,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /// A query that is prepared for estimating similarities from RaBitQ codes.
 ///
@@ -36,7 +37,31 @@ public final class RaBitQQuery {
   /// The largest relative error of a stored bias, which is rounded up to bfloat16.
   private static final float BIAS_ROUNDING = 0x1p-7f;
 
+  /// From this dimension on, the [head][#mayExceed] of a code says enough about most rows.
+  private static final int MIN_DIM_FOR_HEAD = 768;
+
+  /// A head has a quarter of the dimensions, but at least this many.
+  private static final int MIN_HEAD_DIM = 256;
+
+  /// The head of a query may have this much more or less than its share of the magnitudes. A
+  /// rotation that has left peaks exceeds it.
+  private static final float MAX_HEAD_SKEW = 0.2f;
+
+  /// The highest [#headCredit].
+  private static final int MAX_HEAD_CREDIT = 16;
+
   private final SignTable table = new SignTable();
+  private final SignTable headTable = new SignTable();
+  private final float[] headBounds = new float[RaBitQKernels.GROUP];
+  private float[] head = new float[0];
+
+  /// The variance that the omitted dimensions add to a dot product, or NaN if no head is used.
+  private float headVariance;
+
+  /// Rises when a head rules out a group, and falls when it does not. While it is negative, groups
+  /// are not tried.
+  private int headCredit;
+
   private float[] vector = new float[0];
 
   private float unit;
@@ -83,7 +108,37 @@ public final class RaBitQQuery {
     }
     space.rotate(vector);
     table.fill(vector, space.dim);
+    prepareHead();
     return true;
+  }
+
+  /// After the rotation, the first dimensions are a random sample of all. The dot product over
+  /// them, scaled up, is therefore an unbiased estimate of the whole.
+  private void prepareHead() {
+    int dim = vector.length;
+    headVariance = Float.NaN;
+    headCredit = 0;
+    if (dim < MIN_DIM_FOR_HEAD) {
+      return;
+    }
+    int headDim = Math.max(MIN_HEAD_DIM, RaBitQSpace.paddedDim(dim / 4));
+    float weight = (float) dim / headDim;
+    float squares = ArrayKernels.BEST.dot(vector, vector, headDim) / squaredDistanceToCenter;
+    float magnitudes =
+        ArrayKernels.BEST.dotSigns(vector, vector, headDim)
+            / ArrayKernels.BEST.dotSigns(vector, vector, dim);
+    if (Math.abs(weight * squares - 1) > 2 * MAX_HEAD_SKEW
+        || Math.abs(weight * magnitudes - 1) > MAX_HEAD_SKEW) {
+      return;
+    }
+    head = head.length == headDim ? head : new float[headDim];
+    for (int i = 0; i < headDim; i++) {
+      head[i] = weight * vector[i];
+    }
+    headTable.fill(head, headDim);
+    headVariance =
+        squaredDistanceToCenter * ((weight - 1) * (weight - 1) * squares + (1 - squares))
+            + headTable.roundingVariance();
   }
 
   private static boolean isRepresentable(float squaredLength) {
@@ -133,19 +188,54 @@ public final class RaBitQQuery {
     float tableVariance = SAFE_MARGIN * SAFE_MARGIN * table.roundingVariance();
     marginPerScale = (float) Math.sqrt(codeVariance + tableVariance);
     table.setMargin(marginPerScale);
+    if (headVariance > 0) {
+      float variance = CODE_VARIANCE * squaredDistance + headVariance;
+      headTable.setMargin(Math.max(margin, SAFE_MARGIN) * (float) Math.sqrt(variance));
+    }
+  }
+
+  /// Returns false if the *head* of the codes, which is their first dimensions, shows that no row
+  /// of a group exceeds `floor`. That takes a third of the time and the memory of [#upperBounds].
+  /// Its bounds are much wider, but at least as safe as those of [#SAFE_MARGIN].
+  public boolean mayExceed(long group, float floor) {
+    if (!(headVariance > 0)) {
+      return true;
+    }
+    if (headCredit < 0) {
+      headCredit++;
+      return true;
+    }
+    if (KERNELS.estimate(group, headTable, anchorEstimate, floor, headBounds, /* pos= */ 0) == 0) {
+      headCredit = Math.min(MAX_HEAD_CREDIT, headCredit + 2);
+      return false;
+    }
+    headCredit = headCredit > 0 ? headCredit - 1 : -MAX_HEAD_CREDIT / 4;
+    return true;
   }
 
   /// Widens the upper bounds of the current anchor to allow for the errors that are not random.
   ///
-  /// @param anchor the anchor's point, which this method overwrites
+  /// @param anchor the anchor's point, which this method overwrites; null if the dimension is a
+  ///   power of two
   /// @param margin as in [#setAnchor]
-  public void widenBounds(float[] anchor, float margin) {
+  public void widenBounds(float @Nullable [] anchor, float margin) {
+    int dim = vector.length;
+    double peaks = anchor == null ? 0 : squaredPeaks(anchor);
+    // The table also truncates the query, which shifts estimates by up to 2.5 of its deviations.
+    double tableVariance = 3 * margin * margin * table.roundingVariance();
+    float floatError = (dim + 16) * 0x1p-24f;
+    double random = Math.sqrt((double) marginPerScale * marginPerScale + tableVariance);
+    table.setMargin((float) (random + Math.sqrt(dim) * (Math.sqrt(peaks) + floatError * length())));
+    anchorEstimate += slack / ROUNDING_SLACK * floatError;
+  }
+
+  /// Unless the dimension is a power of two, the rotation can leave peaks of a sparse vector in the
+  /// same places for the query and a row. Their share of the error gets its worst case.
+  private double squaredPeaks(float[] anchor) {
     int dim = vector.length;
     for (int i = 0; i < dim; i++) {
       anchor[i] -= vector[i];
     }
-    // Unless the dimension is a power of two, the rotation can leave peaks of a sparse vector in
-    // the same places for the query and a row. Their share of the error gets its worst case.
     float ordinary =
         SAFE_MARGIN * (float) Math.sqrt(ArrayKernels.BEST.dot(anchor, anchor, dim) / dim);
     double peaks = 0;
@@ -155,12 +245,7 @@ public final class RaBitQQuery {
         peaks += excess * excess;
       }
     }
-    // The table also truncates the query, which shifts estimates by up to 2.5 of its deviations.
-    double tableVariance = 3 * margin * margin * table.roundingVariance();
-    float floatError = (dim + 16) * 0x1p-24f;
-    double random = Math.sqrt((double) marginPerScale * marginPerScale + tableVariance);
-    table.setMargin((float) (random + Math.sqrt(dim) * (Math.sqrt(peaks) + floatError * length())));
-    anchorEstimate += slack / ROUNDING_SLACK * floatError;
+    return peaks;
   }
 
   /// Stores upper bounds of the similarities of a group; see [RaBitQKernels#estimate].
@@ -217,6 +302,6 @@ public final class RaBitQQuery {
 
   /// Returns the size on the heap.
   public long sizeBytes() {
-    return 4L * vector.length + table.sizeBytes();
+    return 4L * (vector.length + head.length) + table.sizeBytes() + headTable.sizeBytes();
   }
 }

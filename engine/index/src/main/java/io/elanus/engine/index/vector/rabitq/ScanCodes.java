@@ -18,6 +18,7 @@ import io.elanus.engine.index.vector.util.ScoredId;
 import io.elanus.engine.index.vector.util.ScratchPool;
 import java.lang.foreign.MemorySegment;
 import java.lang.ref.Reference;
+import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -187,6 +188,7 @@ public final class ScanCodes {
       }
       // The pool's insertions take linear time, so large result sets get only a partial head start.
       seeds.clear(Math.min(2 * target.queries.out(queryIndex).k() + BATCH, 512));
+      RaBitQQuery prepared = Objects.requireNonNull(query);
       float seedFloor = floor;
       int scanned = 0;
       for (int row = from; row < to; row += GROUP) {
@@ -194,7 +196,12 @@ public final class ScanCodes {
         if (lanes != 0) {
           scanned += Integer.bitCount(lanes);
           long group = target.codes.groupAddress(row);
-          lanes &= Objects.requireNonNull(query).upperBounds(group, seedFloor, bounds, row - from);
+          if (prepared.mayExceed(group, floor)) {
+            lanes &= prepared.upperBounds(group, seedFloor, bounds, row - from);
+          } else {
+            Arrays.fill(bounds, row - from, row - from + GROUP, Float.NEGATIVE_INFINITY);
+            lanes = 0;
+          }
         }
         for (; lanes != 0; lanes &= lanes - 1) {
           int i = row - from + Integer.numberOfTrailingZeros(lanes);

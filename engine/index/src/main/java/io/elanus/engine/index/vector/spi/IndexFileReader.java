@@ -17,6 +17,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.function.IntFunction;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -49,14 +50,15 @@ public final class IndexFileReader {
   private final MemorySegment bytes;
   private final PagedMemory pages;
   private final @Nullable UnaryOperator<DbException> onLateCorruption;
-  private final Column column;
-  private final Column vectors;
+  private final @Nullable Column column;
+  private final @Nullable Column vectors;
   private final MetricType metric;
 
   /// Verifies the header and checks it against the indexed column.
   ///
   /// @param key the object key, for error messages
   /// @param file the whole file; used in place if it is native or mapped, otherwise copied
+  /// @param column null to read those sections of an index of numeric vectors that do not need them
   /// @param onLateCorruption receives the error of a corrupt block in a [#pagedSection], and
   ///   returns the one that its user gets; null to verify such sections at once
   /// @throws DbException DATA_INTEGRITY if the header is corrupt or does not match `column`,
@@ -64,7 +66,7 @@ public final class IndexFileReader {
   public IndexFileReader(
       String key,
       MemorySegment file,
-      Column column,
+      @Nullable Column column,
       @Nullable UnaryOperator<DbException> onLateCorruption) {
     this.key = key;
     this.column = column;
@@ -76,18 +78,18 @@ public final class IndexFileReader {
     pages.slice(0, headerBytes).load(0, headerBytes);
     checkHeader(key, bytes);
     prefetchUnpagedSections();
-    this.vectors = indexedVectors(column, intAt(METRIC_OFFSET) >>> 16);
-    if (intAt(DIM_OFFSET) != vectors.dim() || intAt(ROWS_OFFSET) != vectors.rows()) {
+    this.vectors = column == null ? null : indexedVectors(column, intAt(METRIC_OFFSET) >>> 16);
+    if (vectors != null && (dim() != vectors.dim() || rows() != vectors.rows())) {
       throw corrupt(
           String.format(
               Locale.ROOT,
               "built for %d rows of %d dimensions, but the column has %d rows of %d",
-              intAt(ROWS_OFFSET),
-              intAt(DIM_OFFSET),
+              rows(),
+              dim(),
               vectors.rows(),
               vectors.dim()));
     }
-    this.metric = metricOf(intAt(METRIC_OFFSET) & 0xFFFF, vectors.type());
+    this.metric = metricOf(intAt(METRIC_OFFSET) & 0xFFFF);
   }
 
   /// Lets the sections of a remote file arrive in one round trip.
@@ -123,7 +125,16 @@ public final class IndexFileReader {
 
   /// Returns the indexed vectors: the column itself, or the elements of its embedding lists.
   public Column vectors() {
-    return vectors;
+    return Objects.requireNonNull(vectors);
+  }
+
+  public int dim() {
+    return intAt(DIM_OFFSET);
+  }
+
+  /// Returns the number of indexed vectors.
+  public int rows() {
+    return intAt(ROWS_OFFSET);
   }
 
   /// Returns the codec's header parameter at `index`, from 0 to 5.
@@ -227,7 +238,7 @@ public final class IndexFileReader {
   /// Returns the error for a kind that is unknown, or invalid for the data type and metric.
   public DbException unsupportedKind() {
     return corrupt(
-        "unsupported kind " + kind() + " for " + vectors.type().wireName() + " and " + metric);
+        "unsupported kind " + kind() + " for " + dataType().wireName() + " and " + metric);
   }
 
   /// Verifies the checksums of a file's header and sections, which needs no column. Throws as the
@@ -295,7 +306,12 @@ public final class IndexFileReader {
     throw corrupt("invalid element type " + elementType + " for " + column.type().wireName());
   }
 
-  private MetricType metricOf(int id, DataType dataType) {
+  private DataType dataType() {
+    return vectors == null ? DataType.FLOAT_VECTOR : vectors.type();
+  }
+
+  private MetricType metricOf(int id) {
+    DataType dataType = dataType();
     List<MetricType> metrics = IndexFileLayout.METRICS;
     if (id < 1 || id > metrics.size() || !VectorMetrics.supports(dataType, metrics.get(id - 1))) {
       throw corrupt("invalid metric " + id + " for " + dataType.wireName());

@@ -8,16 +8,21 @@ import java.util.Arrays;
 ///
 /// Not thread-safe. Instances are reusable.
 public final class IdSet {
+  private static final int MIN_SLOTS = 1024;
+
   /// Each slot holds the complement of an id, or 0 if it is free. At most half are used.
-  private int[] slots = new int[1024];
+  private int[] slots = new int[MIN_SLOTS];
 
   private int size;
 
   public void clear() {
-    if (size > 0) {
+    // The table of one hard query would otherwise cost every later one its cache misses.
+    if (slots.length > 4 * MIN_SLOTS && size < slots.length / 16) {
+      slots = new int[4 * MIN_SLOTS];
+    } else if (size > 0) {
       Arrays.fill(slots, 0);
-      size = 0;
     }
+    size = 0;
   }
 
   /// Adds an id, and returns whether it is new. Growth is charged to the current request.

@@ -262,7 +262,7 @@ class ClusteredSearcherTest {
 
     index.search(index.vectors(), /* query= */ 1, 10, SearchParams.DEFAULT, null, out);
 
-    assertThat(((ClusteredIndex) index).centroids().count()).isEqualTo(2);
+    assertThat(((ClusteredIndex) index).lists().count()).isEqualTo(2);
     assertThat(TestVectors.rowsOf(out)).hasSize(10).allMatch(row -> row % 2 == 1);
   }
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
-import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.work.WorkScope;
@@ -27,6 +26,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.channels.Channels;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -144,14 +144,6 @@ class SecondCopiesTest {
   }
 
   @Test
-  void shortLivedIndexHasNone() {
-    BuildContext context =
-        new BuildContext(1, Runnable::run, 1, Workspace.UNTRACKED, /* isShortLived= */ true);
-
-    assertThat(build(MetricType.L2, context).copiesPerRow()).isEqualTo(1);
-  }
-
-  @Test
   void noSearchReturnsARowTwiceOrFewerThanItShould() {
     List<@Nullable RowSet> filters = new ArrayList<>();
     filters.add(null);
@@ -189,13 +181,13 @@ class SecondCopiesTest {
 
   @Test
   void scansOfAllRowsReadEachOnce() {
-    long firstCopies = 32L * INDEX.firstCopies().groups();
+    long firstCopies = 32L * INDEX.lists().first().groups();
     assertThat(measure(INDEX, SearchParams.DEFAULT.withEffort(Float.POSITIVE_INFINITY)))
         .isEqualTo(new Outcome(1, firstCopies));
 
     QueryBatch query = new QueryBatch();
     query.set(INDEX.vectorRows(), QUERY_ROWS.column(), 0, new TopK());
-    CodeBounds bounds = INDEX.openCodeBounds();
+    CodeBounds bounds = Objects.requireNonNull(INDEX.openCodeBounds());
     assertThat(bounds.prepare(query, 0)).isTrue();
     int[] visits = new int[ROWS];
     bounds.scan(CodeBounds.STRICT_MARGIN, Float.NEGATIVE_INFINITY, (row, _) -> visits[row]++);

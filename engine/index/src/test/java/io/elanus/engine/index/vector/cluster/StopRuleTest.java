@@ -15,12 +15,16 @@ class StopRuleTest {
   private float effort = 1;
   private int copies = 1;
   private int firstAcceptedList;
+  private boolean isLimited;
 
   /// Returns the number of lists that are probed if each one's estimates deviate from `mean(list)`.
   private int probed(IntToDoubleFunction mean) {
     SplittableRandom random = new SplittableRandom(1);
     StopRule rule = new StopRule();
     rule.reset(hits, radius, effort, lists);
+    if (isLimited) {
+      rule.limit(effort, /* acceptedShare= */ 1, /* codebooks= */ 1);
+    }
     int list = 0;
     for (; list < lists && rule.remaining() > 0; list++) {
       rule.startList(copies);
@@ -48,6 +52,20 @@ class StopRuleTest {
     }
 
     assertThat(rule.remaining()).isEqualTo(122 - 16);
+  }
+
+  @Test
+  void limitShortensOnlyHardSearchesThatTheOrderStillGuides() {
+    lists = 6000;
+    copies = 2;
+    int easy = probed(list -> -list);
+    int hard = probed(list -> -list / 200.0);
+
+    isLimited = true;
+
+    assertThat(probed(list -> -list)).isEqualTo(easy);
+    assertThat(probed(list -> -list / 200.0)).isBetween(4 * easy, hard * 3 / 4);
+    assertThat(probed(_ -> 0)).isGreaterThan(10 * hard / 4);
   }
 
   @Test
