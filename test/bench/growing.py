@@ -1,0 +1,145 @@
+#!/usr/bin/env python3
+"""Measures the cost of a search while a collection grows, with default settings and without `flush` or `compact`.
+
+    python test/bench/growing.py --data DATA [--launcher LAUNCHER ...]
+
+DATA is written by make_sentences.py, embed_data.py or make_data.py. At each size, the driver waits until the server is idle, and warms
+it up with half of the queries. It then reports the recall of the others, the CPU time per search of the whole server without its
+JIT compilers, and the segments, such as 264x2 for 264,000 rows with second copies. Several launchers take turns in each round of
+a measurement, so that a noisy machine affects them alike. Needs Linux, numpy and pymilvus.
+"""
+import argparse
+import contextlib
+import math
+import tempfile
+from concurrent.futures import ThreadPoolExecutor
+
+import grpc
+import numpy as np
+from pymilvus import DataType
+from pymilvus.client.prepare import Prepare
+from pymilvus.grpc_gen.milvus_pb2 import SearchResults
+
+from default_settings import cores_used
+from harness import ELANUS, rest
+from harness.bench.dataset import Dataset, exact_neighbors, normalize
+from harness.bench.server import running_server
+from harness.bench.stats import Latencies
+from harness.cli import new_parser, report
+from harness.process import wait_for
+from harness.usage import cpu_seconds, thread_cpu_ns
+
+NAME, LIMIT, BATCH_ROWS, MAX_QUERIES, TENANTS = "rows", 10, 2000, 2000, 1000
+
+
+class Target:
+    """One server and its collection."""
+
+    def __init__(self, launcher: str, stack: contextlib.ExitStack, args: argparse.Namespace, queries: np.ndarray) -> None:
+        directory = stack.enter_context(tempfile.TemporaryDirectory())
+        self.launcher, self.queries, self.load_cpu_s = launcher, queries, 0.0
+        self.server = stack.enter_context(running_server(launcher, f"{directory}/data", f"{directory}/log", []))
+        client = self.server.client
+        schema = client.create_schema().add_field("id", DataType.INT64, is_primary=True)
+        schema.add_field("vector", DataType.FLOAT_VECTOR, dim=queries.shape[1])
+        schema.add_field("tenant", DataType.INT64, is_partition_key=args.partition_key)
+        client.create_collection(NAME, schema=schema, index_params=client.prepare_index_params(
+            "vector", index_type=args.index, metric_type=args.metric))
+        channel = stack.enter_context(grpc.insecure_channel(self.server.uri.removeprefix("http://")))
+        self.call = channel.unary_unary("/milvus.proto.milvus.MilvusService/Search")
+        # Serialized beforehand, because the client would otherwise take more CPU than the server.
+        self.requests = [Prepare.search_requests_with_expr(
+            collection_name=NAME, data=[query.tolist()], anns_field="vector", param={}, limit=LIMIT, use_default_consistency=True,
+            guarantee_timestamp=2, expr=f"tenant == {number % TENANTS}" if args.one_tenant else "").SerializeToString()
+            for number, query in enumerate(queries)]
+
+    def load(self, base: np.ndarray, first: int, end: int) -> None:
+        """Inserts the rows from `first` on, or else merges all."""
+        client, before = self.server.client, cpu_seconds(self.server.pid)
+        if first == end:
+            client.flush(NAME)
+            self.server.await_idle(seconds=math.inf)
+            client.compact(NAME)
+        for start in range(first, end, BATCH_ROWS):
+            vectors = np.array(base[start:min(start + BATCH_ROWS, end)]).tolist()
+            client.insert(NAME, [{"id": key, "vector": vector, "tenant": key % TENANTS} for key, vector in enumerate(vectors, start)])
+        wait_for("compactions and index builds", lambda: cores_used(self.server.pid, 12) < 0.1, math.inf)
+        self.load_cpu_s += cpu_seconds(self.server.pid) - before
+
+    def search(self, number: int) -> list[int]:
+        response = SearchResults.FromString(self.call(self.requests[number]))
+        assert response.status.code == 0, response.status
+        return list(response.results.ids.int_id.data)
+
+    def warm_up(self, searches: int) -> None:
+        with ThreadPoolExecutor(3) as pool:
+            list(pool.map(self.search, (number % (len(self.queries) // 2) for number in range(searches))))
+
+    def measure(self, truth: np.ndarray) -> dict[str, float]:
+        before, latencies, recalls = thread_cpu_ns(self.server.pid), Latencies(), []
+        for number, nearest in enumerate(truth, len(self.queries) // 2):
+            with latencies.timed():
+                hits = self.search(number)
+            recalls.append(np.isin(nearest, hits).mean())
+        cpu_ns = sum(total - before.get(thread, 0) for thread, total in thread_cpu_ns(self.server.pid).items())
+        return {"recall": np.mean(recalls), "worst_5_percent": np.sort(recalls)[:len(recalls) // 20].mean(),
+                "cpu_ms": cpu_ns / 1e6 / len(truth), **latencies.summary()}
+
+    def describe(self) -> dict[str, float | str]:
+        plans = [rest.explain(self.server.uri, collectionName=NAME, data=[query.tolist()], limit=LIMIT) for query in self.queries[-200:]]
+        segments = (f"{step['rows'] // 1000}x{step.get('index.copies', 1)}" for step in rest.sealed_steps(plans[0]))
+        return {"codes": np.mean([plan["candidates.scanned"] for plan in plans]), "segments": " ".join(segments)}
+
+
+def by_topic(base: np.ndarray) -> np.ndarray:
+    """Sorts the rows into eight clusters."""
+    topics = base[:8]
+    for _ in range(8):
+        topic_of = (base @ normalize(topics).T).argmax(axis=1)
+        topics = np.array([base[topic_of == topic][:20_000].mean(axis=0) for topic in range(len(topics))])
+    return base[np.argsort(topic_of, kind="stable")]
+
+
+def nearest_rows(base: np.ndarray, queries: np.ndarray, args: argparse.Namespace) -> np.ndarray:
+    """Returns the true hits of the second half of the queries."""
+    half = len(queries) // 2
+    if not args.one_tenant:
+        return exact_neighbors(base, queries[half:], LIMIT, args.metric)
+    return np.array([number % TENANTS + TENANTS * exact_neighbors(base[number % TENANTS::TENANTS], query[None], LIMIT, args.metric)[0]
+                     for number, query in enumerate(queries[half:], half)])
+
+
+def main() -> None:
+    parser = new_parser(__doc__)
+    parser.add_argument("--data", required=True, type=Dataset)
+    parser.add_argument("--launcher", nargs="+", default=[ELANUS])
+    parser.add_argument("--sizes", nargs="+", type=int, default=[200_000, 500_000, 1_000_000, 1_300_000, 1_690_000])
+    parser.add_argument("--metric", choices=["COSINE", "IP", "L2"], default="COSINE")
+    parser.add_argument("--index", default="AUTOINDEX")
+    parser.add_argument("--partition-key", action="store_true", help=f"make the field of {TENANTS} tenants the partition key")
+    parser.add_argument("--one-tenant", action="store_true", help="filter each search by a tenant")
+    parser.add_argument("--drift", action="store_true", help="insert one topic after another")
+    parser.add_argument("--compact", action="store_true", help="measure once more, after `flush` and `compact`")
+    parser.add_argument("--warmup", type=int, default=40_000, help="the searches before the first measurement")
+    parser.add_argument("--rounds", type=int, default=3, help="the measurements whose medians are reported")
+    args = parser.parse_args()
+    sizes = [min(size, len(args.data.base)) for size in args.sizes]
+    base = by_topic(np.array(args.data.base[:sizes[-1]])) if args.drift else args.data.base
+    queries = args.data.queries[:MAX_QUERIES]
+    with contextlib.ExitStack() as stack:
+        targets, loaded = [Target(launcher, stack, args, queries) for launcher in args.launcher], 0
+        for size in sizes + sizes[-1:] * args.compact:
+            for target in targets:
+                target.load(base, loaded, size)
+                target.warm_up(min(args.warmup, 8000) if loaded else args.warmup)
+            truth = nearest_rows(base[:size], queries, args)
+            rounds = [[target.measure(truth) for target in targets] for _ in range(args.rounds)]
+            for target, own in zip(targets, zip(*rounds, strict=True), strict=True):
+                medians = {name: float(np.median([figures[name] for figures in own])) for name in own[0]}
+                report("growing", launcher=str(target.launcher), rows=size, compacted=size == loaded, **medians,
+                       load_cpu_s=target.load_cpu_s, **target.describe())
+            loaded = size
+
+
+if __name__ == "__main__":
+    main()
