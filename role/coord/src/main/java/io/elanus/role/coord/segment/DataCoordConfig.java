@@ -44,7 +44,8 @@ public record DataCoordConfig(
               max = "1",
               defaultValue = "0.97",
               doc =
-                  "The graph or the lists that an index type names are built only for a target of 0.")
+                  "The graph or the lists that an index type names are built only while this setting or a"
+                      + " property makes the target of the collection 0.")
           double recallTarget) {}
 
   /// Settings of compaction.

@@ -2,6 +2,7 @@ package io.elanus.role.data.indexbuild;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.VectorIndexFormat;
 import io.elanus.engine.index.vector.BuildContext;
@@ -29,7 +30,8 @@ import org.slf4j.LoggerFactory;
 ///
 /// Immutable.
 ///
-/// @param lists null if the shard's rows are unfit for sharing
+/// @param lists null if the shard's rows are unfit for sharing, or the files with its lists are
+///   damaged
 record OfferedLists(ListsOffer offer, @Nullable SharedLists lists) {
   private static final Logger LOG = LoggerFactory.getLogger(OfferedLists.class);
 
@@ -52,7 +54,7 @@ record OfferedLists(ListsOffer offer, @Nullable SharedLists lists) {
               ? read(offer.sources(), store, context)
               : train(offer, index, metric, store, context);
       if (codebook == null) {
-        return offer.sources().isEmpty() ? new OfferedLists(offer, /* lists= */ null) : null;
+        return new OfferedLists(offer, /* lists= */ null);
       }
       List<SharedLists.Input> inputs = new ArrayList<>();
       for (SegmentIndexMeta input : offer.inputs()) {
@@ -64,7 +66,7 @@ record OfferedLists(ListsOffer offer, @Nullable SharedLists lists) {
       LOG.atWarn()
           .addKeyValue("index", index.id())
           .addKeyValue("reason", e.getMessage())
-          .log("failed to train the lists of a shard");
+          .log("failed to read or train the lists of a shard");
       return null;
     }
   }
@@ -83,34 +85,52 @@ record OfferedLists(ListsOffer offer, @Nullable SharedLists lists) {
     }
   }
 
+  /// Returns the lists of the first readable source, or null if all are damaged.
+  ///
+  /// @throws DbException if one could not be read for a reason that may pass
   private static @Nullable Codebook read(
       List<SegmentIndexMeta> sources, ObjectStore store, BuildContext context) {
+    DbException passing = null;
     for (SegmentIndexMeta source : sources) {
-      InvertedLists lists = tryRead(source, store, context);
-      if (lists != null) {
-        return lists.codebook();
+      try {
+        InvertedLists lists = read(source, store, context);
+        if (lists != null) {
+          return lists.codebook();
+        }
+      } catch (DbException e) {
+        logSkipped(e, context);
+        passing = e.code() == ErrorCode.DATA_INTEGRITY ? passing : e;
       }
     }
+    if (passing != null) {
+      throw passing;
+    }
     return null;
+  }
+
+  private static @Nullable InvertedLists read(
+      SegmentIndexMeta file, ObjectStore store, BuildContext context) {
+    MemorySegment bytes = context.allocate(file.sizeBytes());
+    store.readInto(file.path(), /* offset= */ 0, bytes);
+    return VectorIndexFormat.openSharedLists(file.path(), bytes);
   }
 
   /// Returns null if the file is damaged, or has been deleted since the request was made.
   private static @Nullable InvertedLists tryRead(
       SegmentIndexMeta file, ObjectStore store, BuildContext context) {
-    if (file.path().isEmpty()) {
-      return null;
-    }
     try {
-      MemorySegment bytes = context.allocate(file.sizeBytes());
-      store.readInto(file.path(), /* offset= */ 0, bytes);
-      return VectorIndexFormat.openSharedLists(file.path(), bytes);
+      return file.path().isEmpty() ? null : read(file, store, context);
     } catch (DbException e) {
-      context.checkCancelled();
-      LOG.atInfo()
-          .addKeyValue("reason", e.getMessage())
-          .log("an index build does without the lists of another file");
+      logSkipped(e, context);
       return null;
     }
+  }
+
+  private static void logSkipped(DbException error, BuildContext context) {
+    context.checkCancelled();
+    LOG.atInfo()
+        .addKeyValue("reason", error.getMessage())
+        .log("an index build does without the lists of another file");
   }
 
   /// Describes what the build of `segment` has made of the offer.
@@ -118,6 +138,10 @@ record OfferedLists(ListsOffer offer, @Nullable SharedLists lists) {
     ListsMeta.Training training = offer.training();
     InvertedLists used =
         built instanceof ClusteredIndex codes && codes.lists().isShared() ? codes.lists() : null;
+    if (lists == null && !offer.sources().isEmpty()) {
+      // This makes a training due, after which the damaged files are rebuilt.
+      return new ListsMeta(training, /* shared= */ false, /* newRows= */ training.rows());
+    }
     // New lists that no file has are lost.
     if (lists == null || (used == null && !offer.sampled().isEmpty())) {
       return new ListsMeta(training.declined(), /* shared= */ false, /* newRows= */ 0);

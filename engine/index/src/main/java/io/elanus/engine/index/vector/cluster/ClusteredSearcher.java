@@ -68,6 +68,9 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// hits.
   private static final int MIN_BUDGETED_LISTS = 2048;
 
+  /// A list has at least about this many rows in a whole shard.
+  private static final int MIN_FULL_LIST_ROWS = 180;
+
   /// The lists in the first batch of reads. Each further batch doubles their number.
   private static final int MIN_FETCHED_LISTS = 64;
 
@@ -101,7 +104,7 @@ public final class ClusteredSearcher implements AutoCloseable {
 
   private final int listCount;
   private final long reservedBytes;
-  private final double acceptedShare;
+  private final long acceptedRows;
   private final boolean acceptsFew;
   private final boolean isSelective;
   private final boolean isSmall;
@@ -157,7 +160,7 @@ public final class ClusteredSearcher implements AutoCloseable {
       isShared |= part.index().lists().isShared();
       rows.add(part.index().vectorRows());
     }
-    acceptedShare = (double) accepted / rowCount();
+    acceptedRows = accepted;
     acceptsFew = accepted <= MAX_FEW_ROWS;
     List<List<PartScanner>> sets = partsByCodebook();
     scanners = new ListScanner[sets.size()];
@@ -475,12 +478,17 @@ public final class ClusteredSearcher implements AutoCloseable {
 
   private void startStopRule(int hits, boolean isRange, float effort) {
     boolean hasSecondCopies = ranked[0].usesSecondCopies();
-    boolean isUntried = hasSecondCopies && Arrays.stream(ranked).anyMatch(ListScanner::isShared);
-    int lists = isUntried ? Math.max(MIN_BUDGETED_LISTS, rankedLists) : rankedLists;
+    // A few segments of a shard, as of one partition, fill only a share of its lists. Their hits
+    // are spread over more lists, as under a filter, and each list costs less.
+    double fill = Math.min(1, (double) rowCount() / MIN_FULL_LIST_ROWS / listCount);
+    int lists = rankedLists;
+    if (hasSecondCopies && Arrays.stream(ranked).anyMatch(ListScanner::isShared)) {
+      lists = (int) (Math.max(MIN_BUDGETED_LISTS, lists) / Math.sqrt(fill));
+    }
     scratch.stop.reset(hits, scratch.candidates.radius(), effort, lists);
     // With one copy, the hits that a limit would lose are too many.
     if (hasSecondCopies && !isRange) {
-      scratch.stop.limit(effort, acceptedShare, ranked.length);
+      scratch.stop.limit(effort, fill * acceptedRows / rowCount(), ranked.length);
     }
   }
 

@@ -98,7 +98,7 @@ final class StopRule {
 
   /// Limits the budget of a top-k search, until the next [#reset].
   ///
-  /// @param acceptedShare the share of the rows that the filter accepts
+  /// @param acceptedShare the share of the rows of the lists that can be hits
   /// @param codebooks the number of codebooks whose lists are ranked together
   void limit(float effort, double acceptedShare, int codebooks) {
     double depth = Math.pow((double) capacity / MIN_SAMPLE / acceptedShare, DEPTH_EXPONENT);

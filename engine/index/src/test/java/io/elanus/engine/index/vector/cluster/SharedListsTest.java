@@ -165,6 +165,14 @@ class SharedListsTest {
   }
 
   @Test
+  void oneSegmentOfManyMeetsTheTargetWithoutAScan() {
+    Outcome outcome = measure(INDEXES.subList(0, 1), TARGET);
+
+    assertThat(outcome.recall).isGreaterThan(0.975);
+    assertThat(outcome.scanned).isLessThan(PART_ROWS);
+  }
+
+  @Test
   void listsOfTwoTrainingsAndOwnOnesAreSearchedTogether() {
     SharedLists older = train(BASE.slice(0, ROWS / 2), MetricType.L2);
     List<ClusteredIndex> indexes = new ArrayList<>(INDEXES);
