@@ -5,8 +5,8 @@
 
 DATA is written by make_sentences.py, embed_data.py or make_data.py. At each size, the driver waits until the server is idle, and warms
 it up with half of the queries. It then reports the recall of the others, the CPU time per search of the whole server without its
-JIT compilers, and the segments, such as 264x2 for 264,000 rows with second copies. Several launchers take turns in each round of
-a measurement, so that a noisy machine affects them alike. Needs Linux, numpy and pymilvus.
+JIT compilers, and the segments, such as 264x2 for 264,000 rows with second copies. Several launchers take turns in each batch of
+rows and each round of a measurement, so that a noisy machine affects them alike. Needs Linux, numpy and pymilvus.
 """
 import argparse
 import contextlib
@@ -53,18 +53,10 @@ class Target:
             guarantee_timestamp=2, expr=f"tenant == {number % TENANTS}" if args.one_tenant else "").SerializeToString()
             for number, query in enumerate(queries)]
 
-    def load(self, base: np.ndarray, first: int, end: int) -> None:
-        """Inserts the rows from `first` on, or else merges all."""
-        client, before = self.server.client, cpu_seconds(self.server.pid)
-        if first == end:
-            client.flush(NAME)
-            self.server.await_idle(seconds=math.inf)
-            client.compact(NAME)
-        for start in range(first, end, BATCH_ROWS):
-            vectors = np.array(base[start:min(start + BATCH_ROWS, end)]).tolist()
-            client.insert(NAME, [{"id": key, "vector": vector, "tenant": key % TENANTS} for key, vector in enumerate(vectors, start)])
-        wait_for("compactions and index builds", lambda: cores_used(self.server.pid, 12) < 0.1, math.inf)
-        self.load_cpu_s += cpu_seconds(self.server.pid) - before
+    def merge(self) -> None:
+        self.server.client.flush(NAME)
+        self.server.await_idle(seconds=math.inf)
+        self.server.client.compact(NAME)
 
     def search(self, number: int) -> list[int]:
         response = SearchResults.FromString(self.call(self.requests[number]))
@@ -89,6 +81,22 @@ class Target:
         plans = [rest.explain(self.server.uri, collectionName=NAME, data=[query.tolist()], limit=LIMIT) for query in self.queries[-200:]]
         segments = (f"{step['rows'] // 1000}x{step.get('index.copies', 1)}" for step in rest.sealed_steps(plans[0]))
         return {"codes": np.mean([plan["candidates.scanned"] for plan in plans]), "segments": " ".join(segments)}
+
+
+def load(targets: list[Target], base: np.ndarray, first: int, end: int) -> None:
+    """Inserts the rows from `first` on, or else merges all. No server waits for another, since a pause of the writes starts merges."""
+    before = [cpu_seconds(target.server.pid) for target in targets]
+    for target in targets if first == end else []:
+        target.merge()
+    for start in range(first, end, BATCH_ROWS):
+        vectors = np.array(base[start:min(start + BATCH_ROWS, end)]).tolist()
+        rows = [{"id": key, "vector": vector, "tenant": key % TENANTS} for key, vector in enumerate(vectors, start)]
+        for target in targets:
+            target.server.client.insert(NAME, rows)
+    with ThreadPoolExecutor(len(targets)) as pool:
+        wait_for("compactions and index builds", lambda: max(pool.map(lambda each: cores_used(each.server.pid, 12), targets)) < 0.1, math.inf)
+    for target, seconds in zip(targets, before, strict=True):
+        target.load_cpu_s += cpu_seconds(target.server.pid) - seconds
 
 
 def by_topic(base: np.ndarray) -> np.ndarray:
@@ -129,10 +137,10 @@ def main() -> None:
     with contextlib.ExitStack() as stack:
         targets, loaded = [Target(launcher, stack, args, queries) for launcher in args.launcher], 0
         for size in sizes + sizes[-1:] * args.compact:
-            for target in targets:
-                target.load(base, loaded, size)
-                target.warm_up(min(args.warmup, 8000) if loaded else args.warmup)
             truth = nearest_rows(base[:size], queries, args)
+            load(targets, base, loaded, size)
+            for target in targets:
+                target.warm_up(min(args.warmup, 4000) if loaded else args.warmup)
             rounds = [[target.measure(truth) for target in targets] for _ in range(args.rounds)]
             for target, own in zip(targets, zip(*rounds, strict=True), strict=True):
                 medians = {name: float(np.median([figures[name] for figures in own])) for name in own[0]}

@@ -26,7 +26,7 @@ class Variant:
         schema.add_field("id", DataType.INT64, is_primary=True)
         schema.add_field("v", DataType.FLOAT_VECTOR, dim=DIM)
         index.add_index("v", index_type="FLAT", metric_type="L2")
-        properties = {"elanus.insert.onConflict": self.name} if self.name in ("replace", "skip") else {}
+        properties = {"elanus.insert.onConflict": self.name} if self.name in ("allow", "skip") else {}
         self.client.drop_collection("written")
         self.client.create_collection("written", schema=schema, index_params=index, properties=properties)
         self.count_cpu()
@@ -54,7 +54,7 @@ def main():
     random = np.random.default_rng(1)
     request = insert_request(0, random.random((args.batch, DIM), dtype="f"))
     with contextlib.ExitStack() as stack:
-        variants = [Variant(name, args.launcher, stack) for name in ("plain", "key", "replace", "skip")]
+        variants = [Variant(name, args.launcher, stack) for name in ("allow", "plain", "key", "skip")]
         variants += [Variant("baseline", args.baseline, stack)] if args.baseline else []
         for phase in "cold", "warm":
             for variant in variants:

@@ -150,9 +150,7 @@ def run(mode, embeddings_uri):
         variables |= {"RAG_EMBEDDING_ENGINE": "openai", "RAG_OPENAI_API_BASE_URL": embeddings_uri, "RAG_EMBEDDING_BATCH_SIZE": "2500",
                       "CHUNK_SIZE": str(CHUNK_SIZE), "CHUNK_OVERLAP": "0",
                       "OFFLINE_MODE": "true", "ENABLE_OLLAMA_API": "false", "ENABLE_OPENAI_API": "false"}
-        if mode == "multitenancy":
-            guide.run("open-webui-multitenancy")
-        else:
+        if mode != "multitenancy":
             del variables["ENABLE_MILVUS_MULTITENANCY_MODE"]
         with OpenWebUi(workspace.directory, variables) as app:
             app.sign_up()

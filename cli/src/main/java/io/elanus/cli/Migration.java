@@ -9,12 +9,14 @@ import io.elanus.cli.client.RowScanner;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.MigrationLock;
+import io.elanus.wire.meta.WritePolicy;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -237,13 +239,20 @@ final class Migration implements AutoCloseable {
   private void create() {
     new ServerModels(target.client(), terminal, /* isDryRun= */ false)
         .installFor(definition.schema());
+    // The server would choose its default if the source has none, which there allows duplicates.
+    String onConflict = definition.properties().get(WritePolicy.ON_CONFLICT);
     target.create(
         definition.withoutProperties(definition.quotaKeys()),
         Map.of(
+            WritePolicy.ON_CONFLICT,
+            Objects.requireNonNullElse(onConflict, "allow"),
             CollectionDefinition.MIGRATION_STATE,
             encode(/* latest= */ null, /* outcome= */ null),
             MigrationLock.PROPERTY,
             holder));
+    if (onConflict == null) {
+      target.dropProperties(List.of(WritePolicy.ON_CONFLICT));
+    }
   }
 
   private MigrationPass newPass() {

@@ -63,6 +63,17 @@ public record CollectionDefinition(
   private static final Pattern QUOTA =
       Pattern.compile("(collection|partition)\\.(\\w+Rate|diskProtection)\\..*");
 
+  public CollectionDefinition {
+    // The server describes the default policy among the properties of the schema.
+    var policy = KeyValuePairs.of(WritePolicy.ON_CONFLICT, WritePolicy.DEFAULT_ON_CONFLICT);
+    int position = description.getSchema().getPropertiesList().indexOf(policy);
+    if (position >= 0) {
+      var moved = description.toBuilder().addProperties(policy);
+      moved.getSchemaBuilder().removeProperties(position);
+      description = moved.build();
+    }
+  }
+
   /// Returns the definition of a new collection with unique keys and an AUTOINDEX on each vector
   /// field.
   public static CollectionDefinition of(CollectionSchema schema, String metric) {
@@ -200,16 +211,14 @@ public record CollectionDefinition(
   }
 
   /// Returns the properties that let a copy keep generated keys, computed vectors and the
-  /// duplicates that predate a rule for conflicts.
+  /// duplicates of keys.
   public Map<String, String> copyProperties() {
     Map<String, String> needed = new TreeMap<>();
     storedFields().stream()
         .map(this::propertyToSupply)
         .filter(Objects::nonNull)
         .forEach(property -> needed.put(property, "true"));
-    if (properties().containsKey(WritePolicy.ON_CONFLICT)) {
-      needed.put(WritePolicy.ON_CONFLICT, "allow");
-    }
+    needed.put(WritePolicy.ON_CONFLICT, "allow");
     return needed;
   }
 

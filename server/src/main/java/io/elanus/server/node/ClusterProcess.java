@@ -357,8 +357,8 @@ public final class ClusterProcess implements AutoCloseable {
             new DelegatorDeps(
                 streaming, nodes, threads, pool, filters, windows, config, metrics, rows);
     ParkedShards parked = null;
+    LocalServiceRegistry<QueryNodeService> local = new LocalServiceRegistry<>();
     if (streaming != null) {
-      LocalServiceRegistry<QueryNodeService> local = new LocalServiceRegistry<>();
       local.add(
           ParkShard.NODE,
           register(new QueryNode(loader, threads, pool, filters, windows, metrics)));
@@ -374,7 +374,7 @@ public final class ClusterProcess implements AutoCloseable {
       queryNodes = new DirectRegistry<>(queryNodes, this::id, queryNode);
     }
     TailService owners = router.tails(members.registry(Role.STREAMING_NODE, TailService.class));
-    Delegators delegators = register(new Delegators(deps.apply(queryNodes), parked, owners));
+    Delegators delegators = register(new Delegators(deps.apply(queryNodes), local, parked, owners));
     serve(DelegatorService.class, delegators);
     streamingNode = streaming;
     shardDelegators = delegators;

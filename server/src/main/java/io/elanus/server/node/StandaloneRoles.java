@@ -56,6 +56,10 @@ public final class StandaloneRoles implements AutoCloseable {
   private final Coordinator coordinator;
   private final StreamingNode streaming;
   private final Delegators delegators;
+
+  /// Holds the segments of released shards while writes look up their keys.
+  private final QueryNode keyReader;
+
   private final List<QueryNode> queryNodes = new ArrayList<>();
   private final InferenceRuntime models;
   private final DataNode dataNode;
@@ -111,6 +115,9 @@ public final class StandaloneRoles implements AutoCloseable {
           new QueryNode(loader, threads, searchPool, filters, windows, queryMetrics),
           queryRegistry);
     }
+    keyReader = new QueryNode(loader, threads, searchPool, filters, windows, queryMetrics);
+    LocalServiceRegistry<QueryNodeService> local = new LocalServiceRegistry<>();
+    local.add(DelegatorService.ParkShard.NODE, keyReader);
     delegators =
         new Delegators(
             new DelegatorDeps(
@@ -122,7 +129,8 @@ public final class StandaloneRoles implements AutoCloseable {
                 windows,
                 settings.queryNode(),
                 queryMetrics,
-                growingRows));
+                growingRows),
+            local);
     delegatorRegistry.add(NODE, delegators);
 
     models = host.newModels(settings, /* shared= */ null);
@@ -241,6 +249,7 @@ public final class StandaloneRoles implements AutoCloseable {
     coordinator.close();
     delegators.close();
     queryNodes.forEach(QueryNode::close);
+    keyReader.close();
     dataNode.close();
     models.close();
     streaming.close();

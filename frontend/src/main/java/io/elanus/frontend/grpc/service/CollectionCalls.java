@@ -15,6 +15,7 @@ import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.milvus.*;
 import io.elanus.wire.proto.milvus.AlterCollectionFunctionRequest;
@@ -220,12 +221,22 @@ final class CollectionCalls {
             .addAllAliases(view.aliases())
             .setConsistencyLevelValue(meta.options().consistency().number())
             .setCollectionName(meta.name())
-            .addAllProperties(KeyValuePairs.toList(meta.describedProperties()))
             .setDbName(meta.owner().databaseName())
             .setDbId(meta.owner().databaseId().value())
             .setNumPartitions(meta.partitions().size())
             .setUpdateTimestamp(meta.updateTs().value())
             .setUpdateTimestampStr(meta.updateTs().toString());
+    Map<String, String> properties = new TreeMap<>(meta.describedProperties());
+    // Clients expect only the properties that they have set. Those of the schema take effect in a
+    // copy too.
+    if (WritePolicy.DEFAULT_ON_CONFLICT.equals(
+        meta.options().properties().get(WritePolicy.ON_CONFLICT))) {
+      properties.remove(WritePolicy.ON_CONFLICT);
+      out.getSchemaBuilder()
+          .addProperties(
+              KeyValuePairs.of(WritePolicy.ON_CONFLICT, WritePolicy.DEFAULT_ON_CONFLICT));
+    }
+    out.addAllProperties(KeyValuePairs.toList(properties));
     for (VChannel channel : meta.vchannels()) {
       out.addVirtualChannelNames(channel.name());
       out.addPhysicalChannelNames(channel.pchannel().name());

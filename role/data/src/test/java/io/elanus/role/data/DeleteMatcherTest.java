@@ -54,7 +54,8 @@ class DeleteMatcherTest {
             List.of(new MatchDeletes.Input(input, deletedRows)),
             List.of(deltas),
             new HybridTs(upTo),
-            "matched/" + upTo + "-");
+            "matched/" + upTo + "-",
+            /* newer= */ null);
     return new DeleteMatcher(matcherStore, Workspace.UNTRACKED).run(request).results().getFirst();
   }
 

@@ -17,6 +17,9 @@ public final class ClusterVersion {
   /// its codes.
   public static final int SHARED_LISTS = 8;
 
+  /// From this version on, import jobs replace rows, and keys are looked up in released shards.
+  public static final int UNIQUE_KEYS = 9;
+
   public static final int LATEST = 8;
 
   /// The version to which tests upgrade. It has the formats of [#LATEST], and its number is so high

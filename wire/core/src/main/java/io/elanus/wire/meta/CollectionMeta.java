@@ -92,6 +92,7 @@ public record CollectionMeta(
   /// Returns the properties that clients see: the stored ones and [PropertyKeys#MAX_FIELD_ID].
   public Map<String, String> describedProperties() {
     Map<String, String> described = new TreeMap<>(options.properties());
+    described.replace(WritePolicy.ON_CONFLICT, WritePolicy.DEFAULT_ON_CONFLICT, "replace");
     described.put(PropertyKeys.MAX_FIELD_ID, Long.toString(schema.nextFieldId().value() - 1));
     return described;
   }

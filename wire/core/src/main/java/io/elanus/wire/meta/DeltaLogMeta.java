@@ -49,6 +49,11 @@ public record DeltaLogMeta(
     return new DeltaLogMeta(newId, collectionId, vchannel, path, entries, minTs, maxTs, segment);
   }
 
+  /// Returns a copy with another id that applies to all segments of its shard.
+  public DeltaLogMeta ofShard(long newId) {
+    return new DeltaLogMeta(newId, collectionId, vchannel, path, entries, minTs, maxTs);
+  }
+
   /// Returns a copy that refers to the file `newPath`.
   public DeltaLogMeta withPath(String newPath) {
     return new DeltaLogMeta(id, collectionId, vchannel, newPath, entries, minTs, maxTs, segment);

@@ -30,6 +30,11 @@ public record WritePolicy(
   public static final String VERSION_FIELD = "elanus.upsert.versionField";
   public static final String VERSION_RULE = "elanus.upsert.versionRule";
   public static final String REQUEST_IDS = "elanus.write.idempotentRequestIds";
+
+  /// The value of [#ON_CONFLICT] that a collection gets if nobody chooses one. It means `replace`,
+  /// and its case shows that it is no property of the client's, which gRPC would describe.
+  public static final String DEFAULT_ON_CONFLICT = "Replace";
+
   public static final List<String> KEYS =
       List.of(ON_CONFLICT, VERSION_FIELD, VERSION_RULE, REQUEST_IDS);
 
@@ -53,7 +58,8 @@ public record WritePolicy(
     }
   }
 
-  /// Reads the policy of a collection. Invalid values count as absent.
+  /// Reads the policy of a collection. Invalid values count as absent, and without [#ON_CONFLICT],
+  /// duplicates are allowed.
   public static WritePolicy of(CollectionMeta collection) {
     Map<String, String> properties = collection.options().properties();
     String field = properties.get(VERSION_FIELD);
@@ -117,6 +123,12 @@ public record WritePolicy(
     return of(collection).hasUniqueKeys()
         && (!collection.schema().primaryKey().isAutoId()
             || PropertyKeys.allowsInsertAutoId(collection.options().properties()));
+  }
+
+  /// Returns what an import job with these `options` does with a key that exists. The server sets
+  /// that option: to `error` if the job's user may not upsert.
+  public static OnConflict ofImport(Map<String, String> options) {
+    return parse(OnConflict.values(), options.get(ON_CONFLICT)).orElse(OnConflict.ALLOW);
   }
 
   public boolean hasUniqueKeys() {

@@ -1,5 +1,6 @@
 package io.elanus.wire.service;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
@@ -184,12 +185,23 @@ public interface DataNodeService {
   /// @param deltas the delta logs that may apply to the inputs, including their own
   /// @param upTo later deletes are ignored
   /// @param pathPrefix starts the object store key of each new delta log, and of no other object
+  /// @param newer further deletes, or null
   record MatchDeletes(
-      List<Input> inputs, List<DeltaLogMeta> deltas, HybridTs upTo, String pathPrefix) {
+      List<Input> inputs,
+      List<DeltaLogMeta> deltas,
+      HybridTs upTo,
+      String pathPrefix,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Replacing newer) {
     public MatchDeletes {
       inputs = List.copyOf(inputs);
       deltas = List.copyOf(deltas);
     }
+
+    /// The `segments` whose rows each delete the earlier ones with their key, in any partition.
+    ///
+    /// @param isForbidden whether the task only fails with `IMPORT_FAILED` if they have the key of
+    ///   any row that is not deleted
+    public record Replacing(List<SegmentMeta> segments, boolean isForbidden) {}
 
     /// A `segment` and the number of `deletedRows` that its previous match found.
     public record Input(SegmentMeta segment, int deletedRows) {}

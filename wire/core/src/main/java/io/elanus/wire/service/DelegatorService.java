@@ -1,5 +1,7 @@
 package io.elanus.wire.service;
 
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
@@ -56,6 +58,15 @@ public interface DelegatorService {
   default CompletableFuture<Done> park(CallContext context, ParkShard request) {
     return CompletableFuture.completedFuture(Done.INSTANCE);
   }
+
+  /// Like [#read] on the owner of the channel, for a shard that need not be loaded. It serves the
+  /// lookup of primary keys (rule W-16), so it uses no index.
+  default CompletableFuture<ReadResponse> readReleased(CallContext context, ReadReleased request) {
+    return CompletableFuture.failedFuture(DbException.of(ErrorCode.OPERATION_UNSUPPORTED));
+  }
+
+  /// A `read` of the shard that has these `files`.
+  record ReadReleased(ParkShard files, ReadRequest read) {}
 
   /// Lists the followers of this node.
   default CompletableFuture<Followers> followers(CallContext context, ListFollowers request) {

@@ -58,6 +58,16 @@ public interface QueryCoordService {
   /// finished their first load are left out. The cost does not depend on the healthy collections.
   CompletableFuture<UnservedShards> unservedShards(CallContext context, FindUnservedShards request);
 
+  /// Describes the current files of all partitions of a shard for [DelegatorService#readReleased].
+  /// Fails with a retriable error while they are incomplete or its channel has no owner.
+  CompletableFuture<StoredShard> describeShard(CallContext context, FindShard request);
+
+  /// Selects the shard `vchannel`.
+  record FindShard(VChannel vchannel) {}
+
+  /// The `files` of a shard, and the `owner` of its channel.
+  record StoredShard(NodeId owner, DelegatorService.ParkShard files) {}
+
   /// Requests that segments leave a node.
   ///
   /// @param collectionId the segments' collection

@@ -5,11 +5,13 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.ExponentialBackoff;
+import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.gc.GarbageCollector;
 import io.elanus.role.coord.runner.SegmentAttemptLog;
 import io.elanus.role.coord.runner.TaskRunner;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.DataCoordConfig;
+import io.elanus.role.coord.segment.ImportHolds;
 import io.elanus.role.coord.segment.SchedulerDeps;
 import io.elanus.role.coord.segment.SegmentChange;
 import io.elanus.role.coord.segment.SegmentRecord;
@@ -23,18 +25,21 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /// The dependencies and rules that compactions and matches of deletes share.
 ///
 /// @param reserved returns the segments whose delta logs must not change, because a compaction may
 ///   be reading them
+/// @param imports supplies what the running import jobs hold
 record CompactionDeps(
     SchedulerDeps shared,
     TaskRunner runner,
     GarbageCollector gc,
     DataCoordConfig.Compaction config,
     Compactions.Observer observer,
-    Function<CollectionId, Set<SegmentId>> reserved) {
+    Function<CollectionId, Set<SegmentId>> reserved,
+    Supplier<ImportHolds> imports) {
   static final Duration TIMEOUT = Duration.ofHours(1);
   static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofSeconds(5), Duration.ofMinutes(10));
@@ -47,6 +52,11 @@ record CompactionDeps(
   static boolean waitsAfter(DbException error, int times) {
     return times <= MAX_WAITS
         && (error.code() == ErrorCode.RATE_LIMIT || error.code() == ErrorCode.NODE_NOT_AVAILABLE);
+  }
+
+  /// Returns whether matches must wait, because an import job may add deletes before a checkpoint.
+  boolean awaitsDeletes(CollectionId id) {
+    return !imports.get().deleteHorizon(id).equals(HybridTs.MAX);
   }
 
   SegmentAttemptLog attemptsOf(CompactionPlan plan) {

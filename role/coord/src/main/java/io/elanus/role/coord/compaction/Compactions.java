@@ -18,6 +18,7 @@ import io.elanus.role.coord.runner.AttemptTracker;
 import io.elanus.role.coord.runner.SegmentAttemptLog;
 import io.elanus.role.coord.runner.TaskRunner;
 import io.elanus.role.coord.segment.DataCoordConfig;
+import io.elanus.role.coord.segment.ImportHolds;
 import io.elanus.role.coord.segment.SchedulerDeps;
 import io.elanus.role.coord.segment.SegmentCatalog;
 import io.elanus.role.coord.segment.SegmentChange;
@@ -87,7 +88,6 @@ public final class Compactions {
   private final CompactionDeps deps;
   private final AttemptTracker attempts;
   private final DataCoordConfig.Compaction config;
-  private final Supplier<Set<SegmentId>> excluded;
   private final ReadHorizon horizon;
   private final LargeSegments large;
   private final Set<SegmentId> loggedAsFailed = new TreeSet<>();
@@ -109,22 +109,22 @@ public final class Compactions {
 
   /// Creates an instance without compactions.
   ///
-  /// @param excluded supplies the segments that must not be compacted at present
+  /// @param imports supplies the segments and deletes that must not be compacted at present
   public Compactions(
       SchedulerDeps deps,
       TaskRunner runner,
       GarbageCollector gc,
       DataCoordConfig settings,
       Observer observer,
-      Supplier<Set<SegmentId>> excluded,
+      Supplier<ImportHolds> imports,
       CoordinatorContext context) {
     this.config = settings.compaction();
     this.loop = deps.loop();
     this.catalog = deps.catalog();
     this.segments = deps.segments();
-    this.deps = new CompactionDeps(deps, runner, gc, config, observer, this::reservedSegments);
+    this.deps =
+        new CompactionDeps(deps, runner, gc, config, observer, this::reservedSegments, imports);
     this.attempts = runner.attempts();
-    this.excluded = excluded;
     this.horizon = new ReadHorizon(deps, config, context.timeline());
     this.large =
         new LargeSegments(
@@ -255,7 +255,7 @@ public final class Compactions {
         unmatched.stream()
             .filter(record -> attempts.delayNanos(DeleteMatchTask.KIND, matchLog(record)) == 0)
             .toList();
-    if (!due.isEmpty() && mayMatch) {
+    if (!due.isEmpty() && mayMatch && !deps.awaitsDeletes(id)) {
       match(
           id,
           due,
@@ -267,7 +267,7 @@ public final class Compactions {
           });
       return;
     }
-    HybridTs oldest = HybridTs.min(retained, horizon.oldest(id, horizon.trustedMs()));
+    HybridTs oldest = HybridTs.min(retained, oldestKept(id, horizon.trustedMs()));
     CompactionPlanner planner =
         new CompactionPlanner(
             config, segments.of(id), CompactionPlanner.Mode.AUTO, oldest, collection);
@@ -291,6 +291,11 @@ public final class Compactions {
     if (awaitsRetry || planner.hasDeferredWork() || deletes.hasDeferredWork()) {
       toCheck.add(id);
     }
+  }
+
+  /// Returns the timestamp after which a compaction must keep the deleted rows.
+  private HybridTs oldestKept(CollectionId id, long nowMs) {
+    return HybridTs.min(horizon.oldest(id, nowMs), deps.imports().get().deleteHorizon(id));
   }
 
   private boolean isAutomatic(CollectionMeta collection) {
@@ -390,7 +395,7 @@ public final class Compactions {
   /// Returns a new set of the excluded segments and the inputs of the collection's queued or
   /// running compactions.
   private Set<SegmentId> reservedSegments(CollectionId id) {
-    Set<SegmentId> reserved = new TreeSet<>(excluded.get());
+    Set<SegmentId> reserved = new TreeSet<>(deps.imports().get().unreadySegments());
     plansOf(id).forEach(plan -> reserved.addAll(plan.inputs()));
     return reserved;
   }
@@ -407,7 +412,7 @@ public final class Compactions {
 
   private CompactionPlanner manualPlanner(CollectionId id, CompactionPlanner.Mode mode) {
     return new CompactionPlanner(
-        config, segments.of(id), mode, horizon.oldest(id, loop.wallMs()), catalog.collection(id));
+        config, segments.of(id), mode, oldestKept(id, loop.wallMs()), catalog.collection(id));
   }
 
   /// Returns the collection's live segments that no compaction or other task has reserved.
@@ -436,7 +441,9 @@ public final class Compactions {
   }
 
   private List<SegmentRecord> unmatchedSegments(CollectionId id, Set<SegmentId> busy) {
-    return new DeleteMatchPlanner(config, segments.of(id), HybridTs.MAX).plan(busy);
+    return deps.awaitsDeletes(id)
+        ? List.of()
+        : new DeleteMatchPlanner(config, segments.of(id), HybridTs.MAX).plan(busy);
   }
 
   /// Runs `task` once the collection has no compactions and its deletes have been matched. No

@@ -120,7 +120,7 @@ final class DeleteMatchTask extends Task<DeletesMatched> {
 
   @Override
   protected boolean isNeeded() {
-    return !batch.liveInputs().isEmpty();
+    return !batch.liveInputs().isEmpty() && !deps.awaitsDeletes(batch.collection());
   }
 
   @Override
@@ -142,7 +142,8 @@ final class DeleteMatchTask extends Task<DeletesMatched> {
                 .filter(delta -> upTo.isAtLeast(delta.minTs()))
                 .toList(),
             upTo,
-            ObjectPaths.DELTAS + id + "/" + shard + "/" + taskId + "-"));
+            ObjectPaths.DELTAS + id + "/" + shard + "/" + taskId + "-",
+            /* newer= */ null));
   }
 
   @Override

@@ -128,9 +128,9 @@ public record CoordConfig(
       @Key(
               value = WritePolicy.ON_CONFLICT,
               empty = Key.Empty.REJECTED,
-              defaultValue = "allow",
+              defaultValue = "replace",
               doc =
-                  "What an insert does with an existing primary key in new collections: `allow` a duplicate, `replace`, `skip` or `error`.")
+                  "What an insert does with an existing primary key in new collections: `replace` its row, `skip`, `error`, or `allow` a duplicate.")
           String onConflict,
       @Key(
               value = WritePolicy.REQUEST_IDS,
@@ -144,7 +144,9 @@ public record CoordConfig(
     /// Returns the settings that differ from the behavior of Milvus, as collection properties.
     public Map<String, String> properties() {
       Map<String, String> properties = new TreeMap<>();
-      if (!onConflict.equalsIgnoreCase(WritePolicy.OnConflict.ALLOW.name())) {
+      if (onConflict.equalsIgnoreCase(WritePolicy.DEFAULT_ON_CONFLICT)) {
+        properties.put(WritePolicy.ON_CONFLICT, WritePolicy.DEFAULT_ON_CONFLICT);
+      } else if (!onConflict.equalsIgnoreCase(WritePolicy.OnConflict.ALLOW.name())) {
         properties.put(WritePolicy.ON_CONFLICT, onConflict);
       }
       if (usesRequestIds) {

@@ -92,6 +92,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   private final WriteMetrics metrics;
   private final DataCoordConfig config;
   private final Supplier<Timeline> timeline;
+  private final IdPool ids;
   private volatile SegmentListener listener = (_, _) -> {};
   private volatile SegmentUsage usage = (_, _, _) -> false;
   private volatile ImportHolds holds = ImportHolds.NONE;
@@ -114,7 +115,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     // QueryCoord attaches itself after construction, so these read the fields on every call.
     SegmentUsage attachedUsage = (id, vchannel, segment) -> usage.isUsed(id, vchannel, segment);
     SegmentListener attachedListener = (id, vchannel) -> listener.onSegmentsChanged(id, vchannel);
-    IdPool ids = new IdPool(context.tso(), loop);
+    this.ids = new IdPool(context.tso(), loop);
     SchedulerDeps deps =
         new SchedulerDeps(loop, catalog, segments, context.deps().nodes().dataNodes(), ids);
     this.sealer = new SegmentSealer(context.deps().wal());
@@ -130,14 +131,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
         new StructurePolicy(
             catalog, context.deps().stores().version(), config.indexing().recallTarget());
     this.compaction =
-        new Compactions(
-            deps,
-            runner,
-            gc,
-            config,
-            new CompactionObserver(),
-            () -> holds.unreadySegments(),
-            context);
+        new Compactions(deps, runner, gc, config, new CompactionObserver(), () -> holds, context);
     this.indexing =
         new IndexBuilds(deps, runner, config.indexing(), attachedListener, gc::discard, structures);
     this.jobs = new CompactionJobs(context.store(), loop, segments, compaction, ids);
@@ -440,6 +434,30 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
         });
   }
 
+  /// Atomically adds the delta logs with which an import job deletes the rows that it replaces.
+  ///
+  /// @return completes once the transaction is durable; fails if one of the files is gone
+  public CompletableFuture<Done> addImportedDeletes(CollectionId id, List<DeltaLogMeta> logs) {
+    return ids.next(logs.size()).thenCompose(first -> addDeltas(id, logs, first));
+  }
+
+  private CompletableFuture<Done> addDeltas(
+      CollectionId id, List<DeltaLogMeta> logs, long firstId) {
+    return segments.changeThen(
+        id,
+        (_, change) -> {
+          if (logs.stream().map(DeltaLogMeta::path).anyMatch(gc::wasRemovedAsOrphan)) {
+            throw DbException.withMessageSuffix(
+                ErrorCode.SERVICE_UNAVAILABLE, "a new delta log was removed as an orphan");
+          }
+          for (int i = 0; i < logs.size() && !gc.isDropping(id); i++) {
+            change.put(logs.get(i).ofShard(firstId + i));
+          }
+          return true;
+        },
+        () -> listener.notifyAllShards(catalog.collection(id)));
+  }
+
   /// Admits the segments of an import to views and compaction, once they are ready in all shards.
   public void onImportReady(CollectionId id) {
     listener.notifyAllShards(catalog.collection(id));
@@ -448,7 +466,13 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
 
   /// Garbage collects the delta logs that only the finished import needed.
   public void onImportFinished(CollectionId id) {
+    compaction.requestCheck(id);
     gc.collect(id);
+  }
+
+  /// Seals the growing segments of a collection, and returns the tick that its checkpoints reach.
+  public CompletableFuture<HybridTs> seal(CallContext context, CollectionMeta collection) {
+    return sealer.seal(context, collection).thenApply(SegmentSealer.Sealed::tick);
   }
 
   /// Schedules the deletion of the unreferenced files under `path`.
@@ -461,6 +485,16 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   /// Returns the segments that must stay out of views until the rest of their import is ready.
   public Set<SegmentId> waitingForImport() {
     return holds.unreadySegments();
+  }
+
+  /// Returns whether a running import job may have delta logs in the collection.
+  public boolean importAddsDeletes(CollectionId id) {
+    return !holds.deleteHorizon(id).equals(HybridTs.MAX);
+  }
+
+  /// See [ImportHolds#useOf].
+  public ImportHolds.LogUse useOf(DeltaLogMeta delta) {
+    return holds.useOf(delta);
   }
 
   /// Returns whether a load must wait for rows that an import or a restore has yet to register.

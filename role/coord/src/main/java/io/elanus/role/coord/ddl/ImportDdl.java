@@ -11,6 +11,7 @@ import io.elanus.role.coord.imports.ImportCoord;
 import io.elanus.role.coord.imports.ImportRequestValidator;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.meta.PartitionMeta;
@@ -19,6 +20,8 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest.EndImport;
 import io.elanus.wire.service.DdlRequest.Import;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -104,12 +107,7 @@ final class ImportDdl {
   private DdlPlan check(Import request, String requestId, AtomicLong createdJobId) {
     CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
     MigrationLock.checkWrite(meta, requestId);
-    if (WritePolicy.checksKeys(meta)) {
-      throw DbException.invalid(
-          "an import job cannot enforce "
-              + WritePolicy.ON_CONFLICT
-              + "; insert the rows, for example with 'elanus import', or set the property to allow during the job");
-    }
+    Map<String, String> options = withConflictRule(meta, request.options());
     if (imports.mayBeDropped(meta.id())) {
       throw DbException.withMessagePrefix(
           ErrorCode.IMPORT_FAILED, "the collection is being restored; import after the restore");
@@ -122,8 +120,34 @@ final class ImportDdl {
     PartitionId partition = resolvePartition(meta, request.partition());
     return DdlPlan.withNewId(id -> {
       createdJobId.set(id);
-      return new Message.Import(id, meta.id(), partition, request.files(), request.options());
+      return new Message.Import(id, meta.id(), partition, request.files(), options);
     });
+  }
+
+  /// Returns the options with the job's [rule for conflicts][WritePolicy#ofImport], which is thus
+  /// the same on every cluster, whenever the collection is altered.
+  private Map<String, String> withConflictRule(CollectionMeta meta, Map<String, String> requested) {
+    Map<String, String> options = new TreeMap<>(requested);
+    if (!WritePolicy.checksKeys(meta)) {
+      options.remove(WritePolicy.ON_CONFLICT);
+      return options;
+    }
+    WritePolicy policy = WritePolicy.of(meta);
+    if (policy.onConflict() != WritePolicy.OnConflict.REPLACE || policy.versionField() != null) {
+      throw DbException.invalid(
+          "an import job cannot enforce a version field, or "
+              + WritePolicy.ON_CONFLICT
+              + " other than replace; insert the rows, for example with 'elanus import', or set the property to allow during the job");
+    }
+    ClusterVersion.require(
+        ClusterVersion.UNIQUE_KEYS, imports.clusterVersion(), "an import job that replaces rows");
+    boolean mayReplace = options.putIfAbsent(WritePolicy.ON_CONFLICT, "replace") == null;
+    // Its keys could be taken between their check and the commit.
+    if (!mayReplace && ImportRequestValidator.needsExplicitCommit(options)) {
+      throw DbException.invalid(
+          "a job with auto_commit=false can replace rows, so it requires the Upsert privilege");
+    }
+    return options;
   }
 
   /// Returns the target partition, or `HASHED` if the partition key distributes the rows. An empty

@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the coordinator's data loop.
 final class FileTasks {
-  private static final TaskKind KIND =
+  static final TaskKind KIND =
       new TaskKind(
           "import",
           Duration.ofHours(3),

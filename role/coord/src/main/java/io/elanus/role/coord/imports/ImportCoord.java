@@ -10,6 +10,7 @@ import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.broadcast.AckCallback.Effect;
 import io.elanus.role.coord.broadcast.AckCallbacks;
 import io.elanus.role.coord.broadcast.AckedBroadcast;
+import io.elanus.role.coord.context.ClusterVersionStore;
 import io.elanus.role.coord.context.CoordinatorContext;
 import io.elanus.role.coord.context.RestoreJobs;
 import io.elanus.role.coord.context.SubCoordinator;
@@ -71,6 +72,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
   private final ImportDeps deps;
   private final ImportConfig config;
+  private final ClusterVersionStore version;
   private final ImportHistory history;
 
   /// The unfinished jobs.
@@ -128,6 +130,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
             context.deps().stores().objects(),
             (call, collection) -> Objects.requireNonNull(dropCollection).apply(call, collection));
     this.config = config;
+    this.version = context.deps().stores().version();
     this.history =
         new ImportHistory(
             deps.loop(),
@@ -149,6 +152,11 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   public void dropFailedRestoresWith(
       BiFunction<CallContext, CollectionMeta, CompletableFuture<?>> drop) {
     dropCollection = drop;
+  }
+
+  /// Returns the current cluster version.
+  public int clusterVersion() {
+    return version.current();
   }
 
   public ImportConfig config() {

@@ -11,6 +11,7 @@ import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SnapshotMeta;
+import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.DataNodeService.FileUnit;
 import java.util.Collections;
 import java.util.List;
@@ -84,7 +85,17 @@ record ImportJob(
 
   /// Returns whether the client must commit the job explicitly.
   boolean needsExplicitCommit() {
-    return "false".equalsIgnoreCase(request.options().get(ImportRequestValidator.AUTO_COMMIT));
+    return ImportRequestValidator.needsExplicitCommit(request.options());
+  }
+
+  /// Returns whether the job leaves one row for each of its keys.
+  boolean replacesRows() {
+    return WritePolicy.ofImport(request.options()) != WritePolicy.OnConflict.ALLOW;
+  }
+
+  /// Returns whether the job must fail if one of its keys exists.
+  boolean needsNewKeys() {
+    return WritePolicy.ofImport(request.options()) == WritePolicy.OnConflict.ERROR;
   }
 
   static ImportJob pending(Request request, @Nullable SnapshotSource source, boolean replicated) {

@@ -65,9 +65,11 @@ final class ImportProgress {
     int used = 0;
     for (ImportedFile file : files.descendingMap().values()) {
       int usedByLaterFiles = used;
-      Map<SegmentMeta.Location, Integer> counts = new HashMap<>();
+      Map<Object, Integer> counts = new HashMap<>();
       for (SegmentMeta segment : file.segments().reversed()) {
-        int age = usedByLaterFiles + counts.merge(segment.location(), 1, Integer::sum) - 1;
+        // A row that is to replace one of another partition must be later than that.
+        Object scope = job.replacesRows() ? segment.location().vchannel() : segment.location();
+        int age = usedByLaterFiles + counts.merge(scope, 1, Integer::sum) - 1;
         used = Math.max(used, age + 1);
         HybridTs ts = job.timestampOf(segment).plus(-Math.min(age, CommitImport.RESERVED_TICKS));
         if (!segment.stats().maxTs().equals(ts)) {

@@ -67,6 +67,11 @@ public final class ImportRequestValidator {
     timeout(options);
   }
 
+  /// Returns whether the client must commit a job with these options explicitly.
+  public static boolean needsExplicitCommit(Map<String, String> options) {
+    return "false".equalsIgnoreCase(options.get(AUTO_COMMIT));
+  }
+
   private static void checkSize(List<List<String>> files, Map<String, String> options) {
     long chars =
         options.entrySet().stream()

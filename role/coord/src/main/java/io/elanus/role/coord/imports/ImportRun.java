@@ -1,7 +1,9 @@
 package io.elanus.role.coord.imports;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.role.coord.broadcast.AckedBroadcast;
@@ -9,6 +11,7 @@ import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.ReplicationState;
@@ -19,7 +22,9 @@ import io.elanus.wire.service.TsoService.TimestampRange;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +45,10 @@ import org.slf4j.LoggerFactory;
 final class ImportRun {
   private static final Logger log = LoggerFactory.getLogger(ImportRun.class);
   private static final Duration SERVED_POLL_INTERVAL = Duration.ofMillis(100);
+
+  /// Keeps the time short in which reads find both the old and the new row of a key.
+  private static final Duration SWITCH_POLL_INTERVAL = Duration.ofMillis(10);
+
   private static final String DROPPED = "the collection was dropped";
   private static final String NOT_COMMITTED =
       "the former primary cluster did not commit the job; submit it again";
@@ -68,6 +77,13 @@ final class ImportRun {
   private boolean publishing;
   private boolean registrationStarted;
   private boolean allSegmentsReady;
+  private boolean allSegmentsServed;
+  private boolean isComparingKeys;
+
+  /// Whether the keys were found to be new, or else why not.
+  private boolean hasNewKeys;
+
+  private @Nullable String keyFailure;
   private boolean closed;
   private Timers.Cancellable stepTimer = () -> {};
 
@@ -194,12 +210,17 @@ final class ImportRun {
         if (files.ensureWritten(collection)) {
           if (job.needsExplicitCommit()) {
             save(job.withPhase(ImportPhase.UNCOMMITTED));
+          } else if (job.needsNewKeys()
+              && !hasNewKeys
+              && !registrationStarted
+              && !job.isCommitted()) {
+            compareKeys(collection, () -> hasNewKeys = true);
           } else if (!registrationStarted && !job.isCommitted() && isCommittedByLog()) {
             publish(collection, new Message.CommitImport(job.id(), collection.id()));
           } else if (!registrationStarted && needsStamps() && !progress.unstamped(job).isEmpty()) {
             save(job.withPhase(ImportPhase.COMMITTING));
           } else {
-            registerSegments();
+            registerSegments(collection);
           }
         }
       }
@@ -210,7 +231,7 @@ final class ImportRun {
       }
       case COMMITTING -> {
         if (!needsStamps() || files.ensureStamped(collection)) {
-          registerSegments();
+          registerSegments(collection);
         }
       }
       case INDEX_BUILDING -> completeWhenServed();
@@ -306,7 +327,7 @@ final class ImportRun {
     if (hasExplicitPartition && collection.partition(job.request().partitionId()) == null) {
       return "the partition was dropped";
     }
-    String failure = files.failure();
+    String failure = keyFailure == null ? files.failure() : keyFailure;
     if (failure == null && job.phase() == ImportPhase.IMPORTING) {
       failure = deps.admission().whyNoRoom(collection.id());
     }
@@ -467,12 +488,19 @@ final class ImportRun {
   }
 
   /// Makes up to [#MAX_SEGMENTS_PER_TXN] more segments live, atomically with the job's record.
-  private void registerSegments() {
+  private void registerSegments(CollectionMeta collection) {
     List<SegmentMeta> all = segments();
+    boolean replaces = job.replacesRows() && !all.isEmpty();
+    if (replaces && job.registered() == all.size()) {
+      compareKeys(collection, () -> save(job.withPhase(ImportPhase.INDEX_BUILDING)));
+      return;
+    }
     int to = Math.min(all.size(), job.registered() + MAX_SEGMENTS_PER_TXN);
     ImportJob registered = job.withRegistered(to);
     ImportJob next =
-        to == all.size() ? registered.withPhase(ImportPhase.INDEX_BUILDING) : registered;
+        to == all.size() && !replaces
+            ? registered.withPhase(ImportPhase.INDEX_BUILDING)
+            : registered;
     beginSave();
     registrationStarted = true; // Even if the write reports a failure, the rows may be live.
     deps.loop()
@@ -485,18 +513,79 @@ final class ImportRun {
             (_, error) -> endSave(next, error));
   }
 
+  /// Runs [ReplacedRows] unless it is running, and then `next` if it has succeeded.
+  private void compareKeys(CollectionMeta collection, Runnable next) {
+    if (isComparingKeys) {
+      return;
+    }
+    isComparingKeys = true;
+    BooleanSupplier isNeeded =
+        () ->
+            !closed
+                && !job.phase().isFinished()
+                && deps.catalog().storedCollection(collection.id()) != null;
+    deps.loop()
+        .finish(
+            deps.dataCoord()
+                .runner()
+                .run(new ReplacedRows(deps, job, collection, segments(), isNeeded)),
+            (_, error) -> {
+              isComparingKeys = false;
+              if (error == null && isNeeded.getAsBoolean() && pendingSave == null) {
+                next.run();
+              } else if (error != null && error.code() == ErrorCode.IMPORT_FAILED) {
+                keyFailure = error.getMessage();
+              }
+              scheduleStep(error == null || keyFailure != null ? Duration.ZERO : STORE_RETRY_DELAY);
+            });
+  }
+
   /// Admits the segments to query views once all are indexed and loaded, and completes the job once
-  /// the views contain them. Polls until then.
+  /// the views contain them and have lost the rows that they replace. Polls until then.
+  ///
+  /// The old rows go last, so that no read misses a key. They must be in sealed segments of the
+  /// views by then, because only those can load a delta log.
   private void completeWhenServed() {
-    if (!allSegmentsReady && segments().stream().allMatch(this::isReady)) {
+    List<SegmentRecord> outdated = segmentsWithReplacedRows();
+    Set<SegmentId> waiting = outdated.isEmpty() ? Set.of() : deps.dataCoord().waitingForImport();
+    if (!allSegmentsReady
+        && segments().stream().allMatch(this::isReady)
+        && outdated.stream()
+            .filter(record -> !waiting.contains(record.id()))
+            .allMatch(
+                record -> deps.queryCoord().isServed(record.meta().location(), record.id()))) {
       allSegmentsReady = true;
       deps.dataCoord().onImportReady(collection());
     }
-    if (allSegmentsReady && segments().stream().allMatch(this::isServed)) {
+    if (allSegmentsReady && !allSegmentsServed && segments().stream().allMatch(this::isServed)) {
+      allSegmentsServed = true;
+      deps.dataCoord().onImportReady(collection());
+    }
+    if (allSegmentsServed && outdated.stream().allMatch(deps.queryCoord()::isServedWithDeletes)) {
       finish(ImportPhase.COMPLETED, /* reason= */ "");
     } else {
-      scheduleStep(SERVED_POLL_INTERVAL);
+      scheduleStep(
+          allSegmentsReady && !outdated.isEmpty() ? SWITCH_POLL_INTERVAL : SERVED_POLL_INTERVAL);
     }
+  }
+
+  /// Returns the live segments from which the job's delta logs may delete rows.
+  private List<SegmentRecord> segmentsWithReplacedRows() {
+    CollectionSegments stored = deps.dataCoord().segmentCatalog().of(collection());
+    List<DeltaLogMeta> logs =
+        stored.deltas().stream().filter(delta -> ReplacedRows.isLogOf(job, delta)).toList();
+    return logs.isEmpty()
+        ? List.of()
+        : stored.live().stream()
+            .filter(record ->
+                logs.stream()
+                    .anyMatch(delta -> CollectionSegments.mayDeleteFrom(delta, record.meta())))
+            .toList();
+  }
+
+  /// Returns whether all views have been found to contain the job's segments.
+  boolean isServed() {
+    return allSegmentsServed;
   }
 
   /// Returns the job's segments until all of them are indexed and loaded. They are kept out of

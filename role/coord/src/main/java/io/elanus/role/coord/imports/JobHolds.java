@@ -5,6 +5,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.segment.ImportHolds;
+import io.elanus.wire.message.Message.CommitImport;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.ImportStatus;
@@ -40,6 +41,30 @@ record JobHolds(
       }
     }
     return lacksRestoredRows.test(delta.collectionId());
+  }
+
+  @Override
+  public HybridTs deleteHorizon(CollectionId collection) {
+    return runs.stream()
+        .filter(run -> run.collection().equals(collection) && run.needsDeltaLogs())
+        .map(ImportRun::job)
+        .filter(ImportJob::replacesRows)
+        // A zero timestamp may have been allocated already, but is not persisted yet.
+        .map(job ->
+            job.ts().equals(HybridTs.ZERO)
+                ? job.ts()
+                : job.ts().plus(-CommitImport.RESERVED_TICKS - 1))
+        .reduce(HybridTs.MAX, HybridTs::min);
+  }
+
+  @Override
+  public LogUse useOf(DeltaLogMeta delta) {
+    for (ImportRun run : runs) {
+      if (ReplacedRows.isLogOf(run.job(), delta)) {
+        return run.isServed() ? LogUse.IMPORTED : LogUse.WITHHELD;
+      }
+    }
+    return LogUse.FORWARDED;
   }
 
   @Override

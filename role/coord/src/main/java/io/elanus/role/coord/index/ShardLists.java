@@ -138,13 +138,15 @@ final class ShardLists {
   }
 
   /// A training follows at least a quarter as many new rows as the last one had, unless the
-  /// segments have been merged or most rows deleted, so its cost per row is bounded.
+  /// segments have been merged or most rows deleted, so its cost per row is bounded. It comes early
+  /// for a new segment with most of the rows, since few other files then have to be rebuilt.
   private boolean isDue(long newRows) {
     if (wantedLists == 0 || current == null) {
       return wantedLists > 0;
     }
     int lists = current.lists();
-    return rows >= 2 * current.rows()
+    boolean isMerged = fileOf(live.getFirst()) == null && rowsOf(live.getFirst()) >= rows * 3 / 4;
+    return rows >= (isMerged ? 1.25 : 2) * current.rows()
         || newRows >= current.rows()
         || (lists > 0
             && (sources.isEmpty() || wantedLists >= 2 * lists || wantedLists <= lists / 4));

@@ -12,6 +12,7 @@ import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.role.coord.context.CatalogView;
+import io.elanus.role.coord.context.ClusterVersionStore;
 import io.elanus.role.coord.context.CoordinatorContext;
 import io.elanus.role.coord.context.Leadership;
 import io.elanus.role.coord.context.SubCoordinator;
@@ -20,6 +21,7 @@ import io.elanus.role.coord.segment.SegmentListener;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.role.coord.segment.SegmentUsage;
 import io.elanus.role.coord.task.DataLoop;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.LoadMeta;
@@ -80,6 +82,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   private final AtomicBoolean isTopologyEventPending = new AtomicBoolean();
   private final LoadConfig config;
   private final Leadership leadership;
+  private final ClusterVersionStore version;
   private final TreeMap<CollectionId, CollectionLoad> loads = new TreeMap<>();
   private Timers.Cancellable check = () -> {};
 
@@ -110,6 +113,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     this.catalog = context.catalog();
     this.tso = context.tso();
     this.config = config;
+    this.version = context.deps().stores().version();
     this.leadership = context.deps().leadership();
     this.loadContext =
         new LoadContext(
@@ -471,6 +475,13 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     return shard == null || shard.isReady(record);
   }
 
+  /// Returns whether the segment [is served][#isServed] with all deletes of import jobs. Must be
+  /// called on the data loop.
+  public boolean isServedWithDeletes(SegmentRecord record) {
+    ShardLoad shard = shardOf(record.meta().location());
+    return shard == null || (shard.isServed(record.id()) && shard.hasImportedDeletes(record));
+  }
+
   /// Describes the shards with an unfinished load, handoff or release. Must be called on the data
   /// loop.
   public List<String> pendingWork() {
@@ -550,6 +561,17 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
           ? CompletableFuture.completedFuture(load.routes(/* withPlacement= */ true))
           : load.awaitOpen()
               .thenApply(_ -> requireLoad(load.id()).routes(/* withPlacement= */ false));
+    });
+  }
+
+  @Override
+  public CompletableFuture<StoredShard> describeShard(CallContext context, FindShard request) {
+    return serve(() -> {
+      ClusterVersion.require(
+          ClusterVersion.UNIQUE_KEYS, version.current(), "checking keys in a released partition");
+      followTopology();
+      return CompletableFuture.completedFuture(
+          StoredShards.describe(loadContext, request.vchannel()));
     });
   }
 

@@ -13,6 +13,7 @@ import io.elanus.role.coord.load.SegmentDistribution.LoadFailure;
 import io.elanus.role.coord.load.SegmentDistribution.LoadedCopy;
 import io.elanus.role.coord.load.SegmentDistribution.LoadedFiles;
 import io.elanus.role.coord.segment.CollectionSegments;
+import io.elanus.role.coord.segment.ImportHolds.LogUse;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.role.coord.task.Repeat;
 import io.elanus.wire.meta.CollectionMeta;
@@ -178,7 +179,24 @@ final class SegmentLoadScheduler {
     SegmentMeta indexed = loadContext.dataCoord.withFinishedIndexes(target.record);
     return current != null
         && current.files().indexPaths().equals(pathsOf(withoutCorruptIndexes(indexed, copy)))
-        && isReady(target);
+        && isReady(target)
+        && hasImportedDeletes(target.record, current);
+  }
+
+  /// Returns whether a copy has the deletes of import jobs, which no delegator forwards.
+  boolean hasImportedDeletes(SegmentRecord record, LoadedCopy copy) {
+    return !loadContext.dataCoord.importAddsDeletes(collection)
+        || deltasToLoad(record).stream()
+            .filter(delta -> loadContext.dataCoord.useOf(delta) == LogUse.IMPORTED)
+            .allMatch(delta -> copy.files().deltas().contains(delta.id()));
+  }
+
+  /// A shard's first view has all imported segments, and so needs all their deletes.
+  private List<DeltaLogMeta> deltasToLoad(SegmentRecord record) {
+    boolean isWatched = shard.replicas().stream().anyMatch(each -> each.session.isWatched());
+    return shard.stored().deltasFor(record.meta()).stream()
+        .filter(delta -> !isWatched || loadContext.dataCoord.useOf(delta) != LogUse.WITHHELD)
+        .toList();
   }
 
   /// Returns whether the copy is loaded and either has or will receive all its deletes.
@@ -194,8 +212,7 @@ final class SegmentLoadScheduler {
   }
 
   private boolean hasAllDeltas(SegmentRecord record, LoadedFiles files) {
-    for (DeltaLogMeta delta :
-        loadContext.dataCoord.segmentCatalog().of(collection).deltasFor(record.meta())) {
+    for (DeltaLogMeta delta : deltasToLoad(record)) {
       if (!files.deltas().contains(delta.id())) {
         return false;
       }
@@ -228,9 +245,7 @@ final class SegmentLoadScheduler {
   private void load(SegmentRecord record, SegmentMeta target, CopyId copy) {
     SegmentId id = record.id();
     NodeId node = copy.node();
-    List<DeltaLogMeta> deltas =
-        loadContext.dataCoord.segmentCatalog().of(collection).deltasFor(record.meta());
-    LoadSegment request = new LoadSegment(target, deltas, modes(record, copy));
+    LoadSegment request = new LoadSegment(target, deltasToLoad(record), modes(record, copy));
     distribution.onLoadStarted(id, node);
     long gigabytes = Math.max(1, record.meta().stats().sizeBytes() >> 30);
     loadContext.loop.finish(

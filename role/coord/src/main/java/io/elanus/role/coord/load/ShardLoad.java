@@ -205,6 +205,12 @@ final class ShardLoad {
         && answering.stream().allMatch(replica -> replica.view().segments().containsKey(segment));
   }
 
+  /// Returns whether every copy of the segment has loaded the deletes of import jobs.
+  boolean hasImportedDeletes(SegmentRecord record) {
+    return servedCopies(record.id()).values().stream()
+        .allMatch(copy -> loader.hasImportedDeletes(record, copy));
+  }
+
   /// Returns whether a delegator or QueryNode may still use the segment; true if in doubt.
   boolean isUsed(SegmentId segment) {
     return !stopped

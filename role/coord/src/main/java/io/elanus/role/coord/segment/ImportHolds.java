@@ -3,6 +3,7 @@ package io.elanus.role.coord.segment;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.time.HybridTs;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
 import java.util.Set;
@@ -30,6 +31,26 @@ public interface ImportHolds {
   /// Returns whether the delta log may delete rows of a running import.
   default boolean needsDelta(DeltaLogMeta delta) {
     return false;
+  }
+
+  /// Returns the latest tick up to which a collection's deletes may be matched or compacted away.
+  /// It is [HybridTs#MAX] unless a job may still add deletes for the rows that it replaces.
+  default HybridTs deleteHorizon(CollectionId collection) {
+    return HybridTs.MAX;
+  }
+
+  /// What loaded segments do with a delta log.
+  enum LogUse {
+    /// Those in a view have its deletes from their delegator.
+    FORWARDED,
+    /// It deletes rows whose successors are not served yet, so a served shard does not load it.
+    WITHHELD,
+    /// Its deletes were never in the WAL, so even the segments in a view must load it.
+    IMPORTED
+  }
+
+  default LogUse useOf(DeltaLogMeta delta) {
+    return LogUse.FORWARDED;
   }
 
   /// Returns the segment directories of running imports, which must not be treated as orphans.

@@ -149,6 +149,22 @@ final class SharedListsPlanningTest {
     assertAllShareTheLatestLists();
   }
 
+  @Test
+  void mergeOfMostRowsTrainsEarlyIfTheShardHasGrown() {
+    fixture.createIndex(5, VECTOR_FIELD, "AUTOINDEX");
+    for (int i = 0; i < 6; i++) {
+      fixture.flush(nextId++, /* rows= */ 70_000);
+      settle();
+    }
+    assertThat(trainedRows()).endsWith(280_000L);
+
+    fixture.setProperties(Map.of());
+    fixture.threads.advance(Duration.ofMinutes(1));
+
+    assertThat(trainedRows()).endsWith(280_000L, 420_000L);
+    assertAllShareTheLatestLists();
+  }
+
   @ParameterizedTest
   @CsvSource({"3, 20000", "200, 2000"})
   void smallShardsAndManySmallSegmentsShareNothing(int segments, int rows) {

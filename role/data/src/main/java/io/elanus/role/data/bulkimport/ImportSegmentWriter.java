@@ -6,11 +6,13 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.work.WorkScope;
 import io.elanus.common.ingest.RowPartitioner;
 import io.elanus.engine.segment.format.SegmentWriter;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.DataNodeService.ImportFile;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,12 +44,20 @@ final class ImportSegmentWriter implements AutoCloseable {
 
   private StagedRows staged;
 
+  /// Whether only the last row of a key is kept. The commit compares the segments with each other.
+  private final boolean hasUniqueKeys;
+
+  /// The heap that finding the repeated keys among the staged rows will take.
+  private long sortBytes;
+
   ImportSegmentWriter(
       ObjectStore store, ImportFile request, FileImporter.Limits limits, Workspace workspace) {
     this.store = store;
     this.request = request;
     this.limits = limits;
     this.workspace = workspace;
+    this.hasUniqueKeys =
+        WritePolicy.ofImport(request.files().options()) != WritePolicy.OnConflict.ALLOW;
     this.partitioner = new RowPartitioner(request.collection());
     this.staged = new StagedRows(workspace, partitioner.groupCount());
   }
@@ -55,9 +65,12 @@ final class ImportSegmentWriter implements AutoCloseable {
   /// Stages a batch, and writes all staged rows once they reach an off-heap or heap limit.
   void add(ColumnBatch rows) {
     staged.add(rows, partitioner.groupsOf(rows));
+    if (hasUniqueKeys) {
+      sortBytes += StagedRows.sortBytes(RowPartitioner.column(rows, key()));
+    }
     if (staged.sizeBytes()
             >= Math.min(MAX_STAGED_BYTES, limits.stagedBytes() * partitioner.groupCount())
-        || staged.heapBytes() >= limits.heapBytes()) {
+        || staged.heapBytes() + sortBytes >= limits.heapBytes()) {
       flush();
     }
   }
@@ -68,7 +81,15 @@ final class ImportSegmentWriter implements AutoCloseable {
     return written;
   }
 
+  private FieldSchema key() {
+    return request.collection().schema().primaryKey();
+  }
+
   private void flush() {
+    if (hasUniqueKeys) {
+      staged.removeRepeats(key());
+      sortBytes = 0;
+    }
     requireIds(IntStream.range(0, partitioner.groupCount()).filter(staged::hasRows).count());
     for (int group = 0; group < partitioner.groupCount(); group++) {
       while (staged.hasRows(group)) {

@@ -4,12 +4,17 @@ import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.column.Columns;
+import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.memory.Workspace;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.common.ingest.RowPartitioner;
+import io.elanus.engine.segment.PrimaryKeySorter;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -20,8 +25,7 @@ import java.util.TreeMap;
 ///
 /// Not thread-safe.
 final class StagedRows implements AutoCloseable {
-  /// The reference that ends a list. All its bytes are equal, so memory can be filled with it
-  /// bytewise.
+  /// The reference that ends a list.
   private static final long END = -1;
 
   /// Rows are gathered into chunks of about this size.
@@ -68,21 +72,62 @@ final class StagedRows implements AutoCloseable {
 
   /// Copies a batch off the heap and appends row `i` to the group `groups[i]`.
   void add(ColumnBatch rows, int[] groups) {
-    MemorySegment next = workspace.allocate((long) Long.BYTES * rows.rows()).fill((byte) END);
+    MemorySegment next = workspace.allocate((long) Long.BYTES * rows.rows());
     long first = (long) batches.size() << Integer.SIZE;
     batches.add(new Batch(copy(rows, workspace), next));
     for (int row = 0; row < groups.length; row++) {
-      int group = groups[row];
-      if (heads[group] == END) {
-        heads[group] = first + row;
-      } else {
-        int tailRow = (int) tails[group];
-        batch(tails[group]).next().setAtIndex(ValueLayout.JAVA_LONG, tailRow, first + row);
-      }
-      tails[group] = first + row;
+      append(groups[row], first + row);
     }
     sizeBytes += rows.sizeBytes();
     heapBytes += overheadBytes(rows);
+  }
+
+  /// Removes every row whose `key` occurs again in a later row of any group.
+  void removeRepeats(FieldSchema key) {
+    if (batches.isEmpty()) {
+      return;
+    }
+    int[] firstRows = new int[batches.size() + 1];
+    List<Column> columns = new ArrayList<>();
+    for (Batch batch : batches) {
+      firstRows[columns.size() + 1] = firstRows[columns.size()] + batch.rows().rows();
+      columns.add(RowPartitioner.column(batch.rows(), key));
+    }
+    BitSet repeats = new BitSet();
+    try (Workspace phase = workspace.phase()) {
+      phase.reserveHeap(columns.stream().mapToLong(StagedRows::sortBytes).sum());
+      PrimaryKeys keys = PrimaryKeys.ofColumn(Columns.concat(columns, phase.arena()));
+      int[] order = PrimaryKeySorter.sortedIndexes(keys);
+      for (int i = 1; i < order.length; i++) {
+        repeats.set(order[i - 1], PrimaryKeys.compare(keys, order[i - 1], keys, order[i]) == 0);
+      }
+    }
+    for (int group = 0; group < heads.length && !repeats.isEmpty(); group++) {
+      long next = heads[group];
+      heads[group] = END;
+      while (next != END) {
+        long row = next;
+        next = batch(row).next().getAtIndex(ValueLayout.JAVA_LONG, (int) row);
+        if (!repeats.get(firstRows[(int) (row >>> Integer.SIZE)] + (int) row)) {
+          append(group, row);
+        }
+      }
+    }
+  }
+
+  /// Returns the heap that [#removeRepeats] needs for a column of keys, which it copies to sort.
+  static long sortBytes(Column keys) {
+    return keys.offsets() == null ? 4 * keys.sizeBytes() : 3 * keys.sizeBytes() + 72L * keys.rows();
+  }
+
+  private void append(int group, long row) {
+    if (heads[group] == END) {
+      heads[group] = row;
+    } else {
+      batch(tails[group]).next().setAtIndex(ValueLayout.JAVA_LONG, (int) tails[group], row);
+    }
+    tails[group] = row;
+    batch(row).next().setAtIndex(ValueLayout.JAVA_LONG, (int) row, END);
   }
 
   private Batch batch(long reference) {

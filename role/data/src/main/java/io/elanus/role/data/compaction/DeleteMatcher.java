@@ -3,10 +3,14 @@ package io.elanus.role.data.compaction;
 import io.elanus.base.column.ContentSummary;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorText;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.segment.format.DeltaLog;
+import io.elanus.engine.segment.format.HashedKeys;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.DeltaLogMeta;
@@ -38,6 +42,12 @@ public final class DeleteMatcher {
   /// The number of keys that are read at a time to measure them.
   private static final int MEASURED_KEYS = 16;
 
+  /// The number of keys that are looked up at a time to replace their rows.
+  private static final int REPLACED_KEYS = 1024;
+
+  /// A delete tick after all real ones, which a row keeps only if it is not deleted.
+  private static final long FORBIDDEN = Long.MAX_VALUE;
+
   private final ObjectStore store;
   private final Workspace workspace;
 
@@ -56,6 +66,14 @@ public final class DeleteMatcher {
         segments.put(input.segment().id(), inputs.open(input.segment()));
       }
       request.deltas().forEach(delta -> apply(request, delta, segments));
+      MatchDeletes.Replacing newer = request.newer();
+      if (newer != null) {
+        newer.segments().forEach(source -> replace(request, source, newer.isForbidden(), segments));
+        if (newer.isForbidden()) {
+          segments.values().forEach(DeleteMatcher::checkNoneReplaced);
+          return new DeletesMatched(List.of());
+        }
+      }
       List<DeletesMatched.Result> results = new ArrayList<>();
       for (MatchDeletes.Input input : request.inputs()) {
         SealedSegment segment = Objects.requireNonNull(segments.get(input.segment().id()));
@@ -81,6 +99,52 @@ public final class DeleteMatcher {
           log.applyTo(
               Objects.requireNonNull(segments.get(meta.id())), meta.location().partitionId());
         }
+      }
+    }
+  }
+
+  /// Deletes the keys of `source` from the other segments, as of its rows' timestamps or else
+  /// [#FORBIDDEN].
+  private void replace(
+      MatchDeletes request,
+      SegmentMeta source,
+      boolean isForbidden,
+      Map<SegmentId, SealedSegment> segments) {
+    List<SealedSegment> older =
+        request.inputs().stream()
+            .map(MatchDeletes.Input::segment)
+            .filter(meta -> isForbidden || source.stats().maxTs().isAfter(meta.stats().minTs()))
+            .map(meta -> Objects.requireNonNull(segments.get(meta.id())))
+            .toList();
+    if (older.isEmpty()) {
+      return;
+    }
+    try (InputSegments opened = new InputSegments(store, workspace)) {
+      SealedSegment newer = opened.open(source);
+      for (int first = 0; first < newer.rows(); first += REPLACED_KEYS) {
+        try (var _ = WorkScope.temporary()) {
+          workspace.checkCancelled();
+          int[] rows =
+              IntStream.range(first, Math.min(newer.rows(), first + REPLACED_KEYS)).toArray();
+          HashedKeys keys = new HashedKeys(newer.keysAt(rows));
+          long[] ticks =
+              IntStream.of(rows)
+                  .mapToLong(row -> isForbidden ? FORBIDDEN : newer.rowTsAt(row))
+                  .toArray();
+          older.forEach(segment -> segment.applyDeletes(keys, ticks));
+        }
+      }
+    }
+  }
+
+  private static void checkNoneReplaced(SealedSegment segment) {
+    for (int row = 0; segment.deletedRows() > 0 && row < segment.rows(); row++) {
+      if (segment.deleteTickAt(row) == FORBIDDEN) {
+        Object key = segment.keysAt(new int[] {row}).keyAt(0);
+        throw DbException.withMessagePrefix(
+            ErrorCode.IMPORT_FAILED,
+            "duplicate primary key: %s already exists, and replacing its row requires the Upsert privilege"
+                .formatted(ErrorText.abbreviate(key.toString(), 256)));
       }
     }
   }

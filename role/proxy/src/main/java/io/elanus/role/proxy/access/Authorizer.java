@@ -329,9 +329,20 @@ public final class Authorizer {
                 has || jobs.imports().stream().anyMatch(job -> !job.phase().isFinished()));
   }
 
-  /// Returns whether the caller may query the collection `id`. For a dropped one, that requires the
-  /// privilege in all databases.
+  /// Returns whether the caller may replace rows of the collection `id`.
+  public CompletableFuture<Boolean> mayUpsert(CallContext context, CollectionId id) {
+    return isEnabled()
+        ? may(context, Operation.UPSERT, id)
+        : CompletableFuture.completedFuture(true);
+  }
+
   CompletableFuture<Boolean> mayQuery(CallContext context, CollectionId id) {
+    return may(context, Operation.QUERY, id);
+  }
+
+  /// For a dropped collection, requires the privilege in all databases.
+  private CompletableFuture<Boolean> may(
+      CallContext context, Operation operation, CollectionId id) {
     return lookUp(
             context,
             () -> optional(collections.byId(context, id).thenApply(CachedCollection::meta)))
@@ -339,7 +350,7 @@ public final class Authorizer {
             lookup
                 .privileges()
                 .allows(
-                    Operation.QUERY,
+                    operation,
                     lookup.found().map(meta -> meta.owner().databaseName()).orElse(ANY),
                     lookup.found().map(CollectionMeta::name).orElse(ANY)));
   }

@@ -3,6 +3,7 @@ package io.elanus.role.proxy.access;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.ErrorReason;
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.loop.Futures;
 import io.elanus.role.proxy.api.DdlDescriptor;
 import io.elanus.role.proxy.validation.IndexParamsResolver;
@@ -12,10 +13,13 @@ import io.elanus.wire.access.Privileges;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.ImportStatus;
+import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 
@@ -33,6 +37,12 @@ public record DdlAuthorizer(
 
   /// Runs `request` if the caller may, or if authorization is disabled.
   public CompletableFuture<DdlResponse> run(CallContext context, DdlRequest request) {
+    if (request instanceof DdlRequest.Import job
+        && job.options().containsKey(WritePolicy.ON_CONFLICT)) {
+      return CompletableFuture.failedFuture(
+          DbException.invalid(
+              WritePolicy.ON_CONFLICT + " is a property of the collection, not of an import job"));
+    }
     if (!authorizer.isEnabled()) {
       return ddl.apply(context, request);
     }
@@ -49,7 +59,8 @@ public record DdlAuthorizer(
     // Each attempt starts without name-to-id bindings, so that it resolves the names again.
     CallContext context = original.withCaller(original.caller().unbound());
     return authorize(context, request)
-        .thenCompose(_ -> ddl.apply(context, request))
+        .thenCompose(_ -> restrict(context, request))
+        .thenCompose(allowed -> ddl.apply(context, allowed))
         .exceptionallyCompose(failure -> {
           DbException error = WireStatus.classify(failure);
           if (error.reason() != ErrorReason.NAME_REASSIGNED) {
@@ -65,6 +76,23 @@ public record DdlAuthorizer(
           authorizer.evict(context.caller());
           return run(original, request, attempt + 1);
         });
+  }
+
+  /// Keeps the import job of a user who may not upsert from replacing rows.
+  private CompletableFuture<DdlRequest> restrict(CallContext context, DdlRequest request) {
+    if (!(request instanceof DdlRequest.Import job)) {
+      return CompletableFuture.completedFuture(request);
+    }
+    Long id = context.caller().boundId(job.database(), job.collection());
+    Map<String, String> options = new TreeMap<>(job.options());
+    options.put(WritePolicy.ON_CONFLICT, "error");
+    return authorizer
+        .mayUpsert(context, new CollectionId(id == null ? Caller.ABSENT : id))
+        .thenApply(may ->
+            may
+                ? job
+                : new DdlRequest.Import(
+                    job.database(), job.collection(), job.partition(), job.files(), options));
   }
 
   /// Authorizes the objects of a request. By default, that is the target of its [DdlDescriptor].

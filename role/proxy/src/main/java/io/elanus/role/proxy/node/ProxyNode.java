@@ -152,7 +152,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
     this.pipeline = new RequestPipeline(deps, authorizer, metrics, quotas);
     var tasks =
         new RequestDispatcher.Tasks(
-            new InsertTask(deps, writer, shardReader),
+            new InsertTask(deps, writer, shardReader, authorizer::mayUpsert),
             new UpsertTask(deps, writer, shardReader),
             new DeleteTask(deps, shardReader, writer),
             new SearchTask(deps, shardReader, planner, recall),

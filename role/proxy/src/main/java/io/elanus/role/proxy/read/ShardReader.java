@@ -25,10 +25,12 @@ import io.elanus.wire.meta.History;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService;
+import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
 import io.elanus.wire.service.TsoService;
+import io.elanus.wire.status.WireStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -311,6 +313,46 @@ public final class ShardReader {
             () -> readOnce(context, collection, known, shards::contains, request))
         .thenCompose(responses ->
             mergeRows(context, collection, responses, /* offset= */ 0, /* limit= */ -1));
+  }
+
+  /// Returns the keys of all matching rows of `shards`, whether or not their partitions are loaded.
+  public CompletableFuture<RankedRows> findKeys(
+      CallContext context,
+      CachedCollection collection,
+      Set<VChannel> shards,
+      ReadRequest.Guarantee guarantee,
+      String filter) {
+    return readRowsOfAllPartitions(context, collection, shards, guarantee, filter, List.of())
+        .exceptionallyCompose(failure -> {
+          ErrorCode code = WireStatus.classify(failure).code();
+          if (code != ErrorCode.COLLECTION_NOT_LOADED && code != ErrorCode.PARTITION_NOT_LOADED) {
+            return CompletableFuture.failedFuture(failure);
+          }
+          List<CompletableFuture<ReadResponse>> reads = new ArrayList<>();
+          for (VChannel shard : shards) {
+            var scope =
+                new ReadRequest.Scope(
+                    shard, collection.id(), List.of(), /* ignoreGrowing= */ false);
+            var query = new ReadRequest.Query(scope, guarantee, filter, List.of(), /* limit= */ -1);
+            reads.add(
+                deps.retry()
+                    .onRoutingErrorOrLoading(context, _ -> {}, () -> readReleased(context, query)));
+          }
+          return Futures.allAsList(reads)
+              .thenCompose(responses ->
+                  mergeRows(context, collection, responses, /* offset= */ 0, /* limit= */ -1));
+        });
+  }
+
+  private CompletableFuture<ReadResponse> readReleased(CallContext context, ReadRequest query) {
+    return deps.services()
+        .query()
+        .describeShard(context, new QueryCoordService.FindShard(query.scope().vchannel()))
+        .thenCompose(shard ->
+            deps.services()
+                .delegators()
+                .node(shard.owner())
+                .readReleased(context, new DelegatorService.ReadReleased(shard.files(), query)));
   }
 
   /// Returns the requests for [#readAll] that fetch `outputs` of all rows that match `filter`.

@@ -5,6 +5,7 @@ import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.FieldSchema;
@@ -17,6 +18,7 @@ import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.wire.meta.MigrationLock;
+import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import java.util.Arrays;
@@ -24,6 +26,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 
 /// Inserts rows: validates them, fills in auto ids, defaults and function outputs, routes them to
@@ -37,8 +40,17 @@ public final class InsertTask {
   private final ShardReader shardReader;
   private final WriteSteps steps;
   private final WalWriter writer;
+  private final BiFunction<CallContext, CollectionId, CompletableFuture<Boolean>> mayUpsert;
 
-  public InsertTask(ProxyDeps deps, WalWriter writer, ShardReader shardReader) {
+  /// Creates the task.
+  ///
+  /// @param mayUpsert tells whether the caller may replace rows of a collection
+  public InsertTask(
+      ProxyDeps deps,
+      WalWriter writer,
+      ShardReader shardReader,
+      BiFunction<CallContext, CollectionId, CompletableFuture<Boolean>> mayUpsert) {
+    this.mayUpsert = mayUpsert;
     this.deps = deps;
     this.shardReader = shardReader;
     this.steps = new WriteSteps(deps);
@@ -54,14 +66,20 @@ public final class InsertTask {
         write,
         request,
         request.schemaTimestamp(),
-        collection -> attempt(write, collection, request));
+        collection ->
+            mayUpsert
+                .apply(context, collection.id())
+                .thenCompose(mayReplace -> attempt(write, collection, request, mayReplace)));
   }
 
   /// Makes one attempt under one version of the schema.
   private CompletableFuture<WriteResponse> attempt(
-      WalWriter.Write write, CachedCollection collection, WriteRequest.Insert request) {
+      WalWriter.Write write,
+      CachedCollection collection,
+      WriteRequest.Insert request,
+      boolean mayReplace) {
     long bytes = WriteFootprint.ofConversion(collection, request.columns());
-    if (collection.writePolicy().hasUniqueKeys() || collection.partitionKey() != null) {
+    if (WritePolicy.checksKeys(collection.meta()) || collection.partitionKey() != null) {
       bytes += WriteFootprint.ofReplacedKeys(collection, request.columns());
     }
     return steps.convert(
@@ -69,11 +87,14 @@ public final class InsertTask {
         collection,
         request.columns(),
         bytes,
-        () -> insert(write, collection, request));
+        () -> insert(write, collection, request, mayReplace));
   }
 
   private CompletableFuture<WriteResponse> insert(
-      WalWriter.Write write, CachedCollection collection, WriteRequest.Insert request) {
+      WalWriter.Write write,
+      CachedCollection collection,
+      WriteRequest.Insert request,
+      boolean mayReplace) {
     boolean isCopy = MigrationLock.isHolder(collection.meta(), write.context().requestId());
     RowAssembler rows =
         isCopy
@@ -100,7 +121,8 @@ public final class InsertTask {
     if (!isCopy
         && collection.writePolicy().hasUniqueKeys()
         && (!generate || collection.isEnabled(PropertyKeys.ALLOW_INSERT_AUTO_ID))) {
-      return generated.thenCompose(_ -> insertUnique(write, collection, partition, rows));
+      return generated.thenCompose(
+          _ -> insertUnique(write, collection, partition, rows, mayReplace));
     }
     return generated
         .thenCompose(_ -> steps.completeRows(write.context(), collection, rows))
@@ -111,7 +133,8 @@ public final class InsertTask {
       WalWriter.Write write,
       CachedCollection collection,
       PartitionId partition,
-      RowAssembler rows) {
+      RowAssembler rows,
+      boolean mayReplace) {
     rows.checkRequiredFields();
     rows.checkRowCounts();
     Column column = Objects.requireNonNull(rows.column(collection.primaryKey()));
@@ -121,7 +144,7 @@ public final class InsertTask {
     PrimaryKeys keys = PrimaryKeys.ofColumn(column);
     return new KeyedRows(
             deps, shardReader, write, new KeyedRows.Input(collection, partition, rows, keys))
-        .insert()
+        .insert(mayReplace)
         .handle((_, failure) -> {
           if (failure == null) {
             return write.progress().toResponse(keys, /* isUpsert= */ false);

@@ -63,8 +63,12 @@ final class KeyedRows {
   ///
   /// @param repeats the rows that yield to another row of the request
   /// @param partial null unless omitted fields keep their stored values
+  /// @param needsNewKeys whether the policy would replace a row, but the user may not
   private record Plan(
-      OnConflict onConflict, BitSet repeats, WriteRequest.@Nullable Upsert partial) {}
+      OnConflict onConflict,
+      BitSet repeats,
+      WriteRequest.@Nullable Upsert partial,
+      boolean needsNewKeys) {}
 
   KeyedRows(ProxyDeps deps, ShardReader shardReader, WalWriter.Write write, Input input) {
     this.deps = deps;
@@ -100,20 +104,29 @@ final class KeyedRows {
     return repeats;
   }
 
-  CompletableFuture<Void> insert() {
+  CompletableFuture<Void> insert(boolean mayReplace) {
     OnConflict onConflict = collection.writePolicy().onConflict();
     BitSet repeats = repeatsOf(keys, /* keepsLast= */ onConflict == OnConflict.REPLACE);
     if (!repeats.isEmpty()
         && (onConflict == OnConflict.ERROR || versionField(onConflict) != null)) {
       throw duplicate(repeats.nextSetBit(0), "is repeated in the request");
     }
-    return write(new Plan(onConflict, repeats, /* partial= */ null));
+    return write(
+        new Plan(
+            onConflict,
+            repeats,
+            /* partial= */ null,
+            onConflict == OnConflict.REPLACE && !mayReplace));
   }
 
   /// Writes rows with distinct keys.
   CompletableFuture<Void> upsert(WriteRequest.Upsert request) {
     return write(
-        new Plan(OnConflict.REPLACE, new BitSet(), request.options().partial() ? request : null));
+        new Plan(
+            OnConflict.REPLACE,
+            new BitSet(),
+            request.options().partial() ? request : null,
+            /* needsNewKeys= */ false));
   }
 
   private @Nullable FieldSchema versionField(OnConflict onConflict) {
@@ -124,7 +137,9 @@ final class KeyedRows {
   }
 
   private boolean isConditional(Plan plan) {
-    return plan.onConflict != OnConflict.REPLACE || versionField(plan.onConflict) != null;
+    return plan.onConflict != OnConflict.REPLACE
+        || plan.needsNewKeys
+        || versionField(plan.onConflict) != null;
   }
 
   private CompletableFuture<Void> write(Plan plan) {
@@ -216,13 +231,26 @@ final class KeyedRows {
               + ", the collection's "
               + WritePolicy.VERSION_FIELD);
     }
+    String filter = KeyFilter.expression(collection.primaryKey(), keys.take(offsets));
+    if (plan.needsNewKeys) {
+      return shardReader
+          .findKeys(context, collection, shards, guarantee, filter)
+          .thenApply(stored -> {
+            if (stored.keys().size() > 0) {
+              throw duplicate(
+                  Objects.requireNonNull(keys.positions().get(stored.keys().keyAt(0))),
+                  "already exists, replacing its row requires the Upsert privilege");
+            }
+            return plan.repeats;
+          });
+    }
     return shardReader
         .readRowsOfAllPartitions(
             context,
             collection,
             shards,
             guarantee,
-            KeyFilter.expression(collection.primaryKey(), keys.take(offsets)),
+            filter,
             version == null ? List.of() : List.of(version.id()))
         .exceptionally(failure -> {
           throw WireStatus.classify(failure)

@@ -15,6 +15,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.common.ingest.RowAssembler;
 import io.elanus.common.ingest.RowPartitioner.RowList;
 import io.elanus.engine.expr.tree.KeyFilter;
@@ -94,6 +95,7 @@ final class PartialUpdateMerger {
               () -> {
                 // The offset in `stored` of each primary key. New keys are absent.
                 Map<Object, Integer> rowOf = stored.keys().positions();
+                checkGeneratedKeysExist(input, rowOf);
                 fill(input, outputs, ops, rowOf, stored);
                 if (!keepsPartition) {
                   return CompletableFuture.completedFuture(Map.of());
@@ -104,6 +106,23 @@ final class PartialUpdateMerger {
                         .thenApply(_ -> Map.of());
               });
         });
+  }
+
+  /// A row keeps its key, so a new row would get one that the server has not generated.
+  private static void checkGeneratedKeysExist(KeyedRows.Input input, Map<Object, Integer> rowOf) {
+    CachedCollection collection = input.collection();
+    if (!collection.primaryKey().isAutoId()
+        || collection.isEnabled(PropertyKeys.ALLOW_INSERT_AUTO_ID)) {
+      return;
+    }
+    for (int i = 0; i < input.keys().size(); i++) {
+      Object key = input.keys().keyAt(i);
+      if (!rowOf.containsKey(key)) {
+        throw DbException.invalid(
+            "no row has the generated primary key %s; insert a new row instead of updating it"
+                .formatted(ErrorText.abbreviate(key.toString(), 256)));
+      }
+    }
   }
 
   private static List<FieldId> fieldsToRead(
@@ -148,7 +167,22 @@ final class PartialUpdateMerger {
     if (keepsPartition) {
       ids.add(CollectionSchema.PARTITION.id());
     }
-    return shardReader.readRowsOfAllPartitions(context, collection, shards, guarantee, filter, ids);
+    // As in Milvus, rows can be updated while the partitions of other rows are released.
+    return shardReader
+        .readRows(context, collection, shards, /* partitions= */ List.of(), guarantee, filter, ids)
+        .thenCompose(loaded -> {
+          int found = loaded.keys().size();
+          if (found == input.keys().size() || collection.meta().partitions().size() == 1) {
+            return CompletableFuture.completedFuture(loaded);
+          }
+          return shardReader
+              .findKeys(context, collection, shards, guarantee, filter)
+              .thenCompose(all ->
+                  all.keys().size() == found
+                      ? CompletableFuture.completedFuture(loaded)
+                      : shardReader.readRowsOfAllPartitions(
+                          context, collection, shards, guarantee, filter, ids));
+        });
   }
 
   /// Groups the rows by the partition of their stored row. New ones go to the default partition.

@@ -13,7 +13,6 @@ import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
-import io.elanus.role.proxy.read.PrimaryKeyColumns;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.wire.service.CallContext;
@@ -91,24 +90,13 @@ public final class UpsertTask {
     KeyedRows keyed =
         new KeyedRows(
             deps, shardReader, write, new KeyedRows.Input(collection, partition, rows, keys));
-    if (!key.isAutoId()) {
+    if (!key.isAutoId() || request.options().partial()) {
       return keyed
           .upsert(request)
           .thenApply(_ -> write.progress().toResponse(keys, /* isUpsert= */ true));
     }
     // With auto ids, the client's keys only select the rows to delete.
-    CompletableFuture<Void> generated;
-    if (request.options().partial()) {
-      ColocatedKeyGenerator generator = new ColocatedKeyGenerator(collection, keys);
-      generated =
-          write
-              .ids(generator.idCount())
-              .thenAccept(
-                  first -> rows.put(key, PrimaryKeyColumns.of(key, generator.generate(first))));
-    } else {
-      generated = WriteSteps.generateKeys(write, collection, rows);
-    }
-    return generated
+    return WriteSteps.generateKeys(write, collection, rows)
         .thenCompose(_ -> keyed.upsert(request))
         .thenApply(_ ->
             write

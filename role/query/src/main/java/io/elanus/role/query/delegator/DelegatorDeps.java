@@ -32,6 +32,11 @@ public record DelegatorDeps(
     QueryConfig config,
     QueryMetrics metrics,
     GrowingRowStore rows) {
+  /// Returns a copy that resolves other QueryNodes.
+  public DelegatorDeps withNodes(ServiceRegistry<QueryNodeService> others) {
+    return new DelegatorDeps(tail, others, threads, pool, filters, windows, config, metrics, rows);
+  }
+
   MemoryBudget memory() {
     return rows.budget();
   }

@@ -18,8 +18,10 @@ import io.elanus.engine.index.vector.kernel.SimdSupport;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.Done;
+import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
+import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.TailService;
 import io.elanus.wire.service.WalTail;
 import io.micrometer.core.instrument.Meter;
@@ -64,6 +66,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   private final DelegatorDeps deps;
   private final MemoryGate replays;
   private final @Nullable ParkedShards parked;
+  private final ReleasedShards released;
   private final @Nullable WatermarkPoller poller;
   private final WorkPool deleteWorkers;
   private final GrowingEncoder encoder;
@@ -93,15 +96,21 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   private record Served(Set<ShardDelegator> shards, Meter lagGauge) {}
 
   /// Creates the delegators of a node that ignores [#park] and runs no followers.
-  public Delegators(DelegatorDeps deps) {
-    this(deps, /* parked= */ null, /* owners= */ null);
+  ///
+  /// @param local a QueryNode that no coordinator uses, under the id [ParkShard#NODE]
+  public Delegators(DelegatorDeps deps, ServiceRegistry<QueryNodeService> local) {
+    this(deps, local, /* parked= */ null, /* owners= */ null);
   }
 
   /// Creates the delegators of a cluster process.
   ///
   /// @param owners routes the calls of followers to the owners of their channels
   public Delegators(
-      DelegatorDeps deps, @Nullable ParkedShards parked, @Nullable TailService owners) {
+      DelegatorDeps deps,
+      ServiceRegistry<QueryNodeService> local,
+      @Nullable ParkedShards parked,
+      @Nullable TailService owners) {
+    this.released = new ReleasedShards(deps.withNodes(local), this::startParked);
     this.poller = owners == null ? null : new WatermarkPoller(owners, deps.threads());
     MemoryPool wal = deps.memory().pool(MemoryUse.WAL);
     this.replays =
@@ -371,6 +380,13 @@ public final class Delegators implements DelegatorService, AutoCloseable {
         .thenCompose(opened -> read(opened, context, request));
   }
 
+  @Override
+  public CompletableFuture<ReadResponse> readReleased(CallContext context, ReadReleased request) {
+    return released
+        .open(request.read().scope().vchannel(), request.files())
+        .thenCompose(shard -> read(shard, context, request.read()));
+  }
+
   private CompletableFuture<ReadResponse> read(
       ShardDelegator shard, CallContext context, ReadRequest request) {
     Span span =
@@ -414,6 +430,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
     for (ShardDelegator shard : List.copyOf(shards.values())) {
       shard.stop();
     }
+    released.close();
     warmer.close();
     encoder.close();
     deleteWorkers.close();

@@ -113,21 +113,30 @@ public final class ParkedShards {
     boolean isOverdue =
         read.guarantee().latest() && !isLatestUsual && parked.grace.hasPassed(clock);
     if (parked.opened.isCompletedExceptionally() && (isOverdue || !hasCoordinator.getAsBoolean())) {
-      QueryNodeService node = deps.nodes().node(ParkShard.NODE);
-      CallContext context = CallContext.background("open " + vchannel);
-      List<LoadSegment> segments = parked.plan.segments();
-      var release =
-          new ReleaseSegments(
-              segments.stream().map(each -> each.segment().id()).toList(), /* epoch= */ 0);
-      // The delegator has its own references to the segments, so they are freed when it stops.
-      parked.opened =
-          Futures.allOf(segments, segment -> node.load(context, segment))
-              .thenApply(_ -> start.apply(parked.plan.watch(), deps))
-              .thenCompose(shard -> shard.caughtUp().thenApply(_ -> shard))
-              .whenComplete((_, _) -> node.release(context, release));
+      parked.opened = open(parked.plan, deps, start);
     }
     return parked.opened.exceptionally(failure -> {
       throw ShardDelegator.unavailable(vchannel).causedBy(failure);
     });
+  }
+
+  /// Loads the segments of `plan` into the QueryNode of `deps`, and returns their delegator once it
+  /// has caught up with the WAL.
+  static CompletableFuture<ShardDelegator> open(
+      ParkShard plan,
+      DelegatorDeps deps,
+      BiFunction<WatchShard, DelegatorDeps, ShardDelegator> start) {
+    QueryNodeService node = deps.nodes().node(ParkShard.NODE);
+    CallContext context =
+        CallContext.background("open " + plan.watch().recovery().checkpoint().vchannel());
+    List<LoadSegment> segments = plan.segments();
+    var release =
+        new ReleaseSegments(
+            segments.stream().map(each -> each.segment().id()).toList(), /* epoch= */ 0);
+    // The delegator has its own references to the segments, so they are freed when it stops.
+    return Futures.allOf(segments, segment -> node.load(context, segment))
+        .thenApply(_ -> start.apply(plan.watch(), deps))
+        .thenCompose(shard -> shard.caughtUp().thenApply(_ -> shard))
+        .whenComplete((_, _) -> node.release(context, release));
   }
 }

@@ -674,6 +674,11 @@ final class ShardDelegator implements WalTail.Listener {
 
   // Shutdown
 
+  /// Returns whether a delegator that has caught up has stopped since.
+  boolean isStopped() {
+    return view == null;
+  }
+
   void stopIfOlderThan(long viewVersion) {
     ShardReadView current = view;
     if (current != null && current.version() < viewVersion) {

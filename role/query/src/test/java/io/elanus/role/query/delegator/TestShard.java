@@ -172,6 +172,7 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
     this.delegators =
         new Delegators(
             deps,
+            this,
             new ParkedShards(deps, _ -> term, () -> hasCoordinator, /* isLatestUsual= */ false),
             /* owners= */ null);
   }
