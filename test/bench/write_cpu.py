@@ -1,4 +1,4 @@
-"""Measures the server CPU time per inserted row with each write policy, relative to a plain insert.
+"""Measures the server CPU time per inserted row with each write policy, relative to an insert that allows duplicates.
 
     python test/bench/write_cpu.py NEW/bin/elanus [--baseline OLD/bin/elanus]
 
@@ -47,14 +47,14 @@ class Variant:
 def main():
     parser = new_parser(__doc__)
     parser.add_argument("launcher")
-    parser.add_argument("--baseline", help="the launcher of another build, for its plain inserts")
+    parser.add_argument("--baseline", help="the launcher of another build, for its inserts under default settings")
     parser.add_argument("--rows", type=int, default=1_000_000)
     parser.add_argument("--batch", type=int, default=1000)
     args = parser.parse_args()
     random = np.random.default_rng(1)
     request = insert_request(0, random.random((args.batch, DIM), dtype="f"))
     with contextlib.ExitStack() as stack:
-        variants = [Variant(name, args.launcher, stack) for name in ("allow", "plain", "key", "skip")]
+        variants = [Variant(name, args.launcher, stack) for name in ("allow", "default", "key", "skip")]
         variants += [Variant("baseline", args.baseline, stack)] if args.baseline else []
         for phase in "cold", "warm":
             for variant in variants:
@@ -67,7 +67,7 @@ def main():
             for variant in variants:
                 variant.count_cpu()
                 print(f"{phase} {variant.name}: {variant.cpu_ns / args.rows / 1000:.2f} µs per row, "
-                      f"{variant.cpu_ns / variants[0].cpu_ns:.2f} of plain", flush=True)
+                      f"{variant.cpu_ns / variants[0].cpu_ns:.2f} of allow", flush=True)
 
 
 if __name__ == "__main__":

@@ -18,7 +18,6 @@ import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
-import io.elanus.common.ingest.KeyHashing;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.common.ingest.RowPartitioner;
 import io.elanus.role.proxy.api.ArrayOp;
@@ -149,22 +148,16 @@ final class ReadModifyWriteTest {
   }
 
   @Test
-  void generatedKeysStayOnTheShardOfTheKeysTheyReplace() {
+  void generatedKeyThatNoRowHasIsRejected() {
     cluster.meta =
         FakeCluster.collection(
             /* shards= */ 4,
             List.of(
                 FakeCluster.primaryKeyField(DataType.INT64, /* autoId= */ true),
                 FakeCluster.vectorField()));
-    rejectNext(ErrorCode.INCONSISTENT_REQUERY);
 
-    PrimaryKeys generated = upsert(KEYS, Map.of()).keys();
-
-    assertThat(((PrimaryKeys.Longs) generated).values())
-        .doesNotHaveDuplicates()
-        .doesNotContain(KEYS);
-    assertThat(KeyHashing.buckets(generated, 4))
-        .isEqualTo(KeyHashing.buckets(PrimaryKeys.of(KEYS), 4));
+    assertThatThrownBy(() -> upsert(KEYS, Map.of()))
+        .hasMessageContaining("no row has the generated primary key");
   }
 
   private static Column json(String value) {
