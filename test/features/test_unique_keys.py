@@ -236,3 +236,27 @@ def test_a_secondary_replaces_the_same_rows(folder: Path, tmp_path: Path) -> Non
         collection.finish(collection.call("jobs/import/create", files=collection.files([(1, 1), (2, 1)], [(2, 2), (4, 2)])))
         await_replication(primary, secondary)
         assert collection.stored() == collection.stored(secondary) == {1: 1, 2: 2, 3: 0, 4: 2}
+
+
+def test_dropping_a_field_fails_no_unrelated_update_or_read(server: Server) -> None:
+    def update(key: int) -> int:
+        with contextlib.closing(MilvusClient(server.uri, token=server.token, dedicated=True)) as client:
+            for stock in itertools.count():
+                client.upsert(name, [{"id": key, "stock": stock}], partial_update=True)
+                assert client.get(name, [key], consistency_level="Strong")[0]["stock"] == stock
+                if changed.is_set():
+                    return stock
+
+    name, changed = next(NAMES), threading.Event()
+    server.rest("collections/create", collectionName=name, dimension=2)
+    server.rest("entities/insert", collectionName=name, data=[{"id": key, "vector": [1, key]} for key in (1, 2)])
+    server.rows(name)
+    with ThreadPoolExecutor(2) as pool:
+        stocks = pool.map(update, (1, 2))
+        try:
+            for _ in range(20):
+                server.rest("collections/fields/add", collectionName=name, schema={"fieldName": "x", "dataType": "Int64", "nullable": True})
+                server.rest("collections/fields/drop", collectionName=name, fieldName="x")
+        finally:
+            changed.set()
+        assert list(stocks) == [row["stock"] for row in server.rows(name)]

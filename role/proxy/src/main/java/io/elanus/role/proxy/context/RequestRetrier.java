@@ -3,6 +3,7 @@ package io.elanus.role.proxy.context;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.ErrorReason;
+import io.elanus.base.error.ErrorType;
 import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
@@ -61,6 +62,12 @@ public final class RequestRetrier {
         || code == ErrorCode.NODE_OFFLINE
         || code == ErrorCode.NODE_NOT_AVAILABLE
         || code == ErrorCode.SEGMENT_NOT_LOADED;
+  }
+
+  /// Returns whether a shard has dropped a field that a read was planned with. The read succeeds
+  /// with the new schema, unless the client has named that field.
+  public static boolean isDroppedField(DbException error) {
+    return error.code() == ErrorCode.FIELD_NOT_FOUND && error.type() != ErrorType.INPUT;
   }
 
   /// Retries `call` after routing errors.

@@ -11,6 +11,7 @@ import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.role.proxy.context.RequestRetrier;
 import io.elanus.role.proxy.ddl.DdlTask;
 import io.elanus.role.proxy.quota.QuotaManager;
 import io.elanus.role.proxy.quota.QuotaRequest;
@@ -126,11 +127,33 @@ final class RequestPipeline {
             admit(
                 context,
                 QuotaRequest.ofRead(operation, target, cost),
-                () -> deps.retry().runRead(context, work));
+                () ->
+                    deps.retry()
+                        .onError(
+                            context,
+                            RequestRetrier::isDroppedField,
+                            () -> read(context, target, work)));
     return authorize(
         context,
         AccessRule.collection(target.database(), target.collection()),
         () -> metrics.measureRead(operation, context, target, cost, longestWait, admitted));
+  }
+
+  /// Forgets the cached schema if a shard has a later one, so that a retry is planned anew.
+  private <T> CompletableFuture<T> read(
+      CallContext context, ReadTarget target, Supplier<CompletableFuture<T>> work) {
+    return deps.retry()
+        .runRead(context, work)
+        .exceptionallyCompose(failure ->
+            RequestRetrier.isDroppedField(WireStatus.classify(failure))
+                ? deps.resolveCollection(context, target.database(), target.collection())
+                    .thenCompose(stale -> {
+                      deps.caches()
+                          .collections()
+                          .invalidate(target.database(), List.of(target.collection()), stale.id());
+                      return CompletableFuture.failedFuture(failure);
+                    })
+                : CompletableFuture.failedFuture(failure));
   }
 
   /// Applies only the quota stage, for operations that resolve their collection before it.

@@ -20,6 +20,7 @@ import io.elanus.wire.status.WireStatus;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /// Replaces rows by primary key. On each VChannel the delete and the insert form one transaction,
@@ -44,13 +45,25 @@ public final class UpsertTask {
     NameValidator.checkCollection(request.collection());
     steps.checkSize(request.columns());
     WalWriter.Write write = writer.begin(context);
+    long schemaTimestamp = request.options().schemaTimestamp();
+    boolean isPartial = request.options().partial();
+    // A partial update does not depend on the fields that it omits, and the SDKs resend only once.
+    // The client's schema thus matters only if the request does not fit the current one.
+    AtomicReference<CachedCollection> latest = new AtomicReference<>();
     return steps
         .withFreshSchema(
             write,
             request,
-            request.options().schemaTimestamp(),
-            collection -> attempt(write, collection, request))
+            isPartial ? 0 : schemaTimestamp,
+            collection -> {
+              latest.set(collection);
+              return attempt(write, collection, request);
+            })
         .exceptionally(failure -> {
+          CachedCollection collection = latest.get();
+          if (isPartial && collection != null && !write.mayBeApplied()) {
+            WriteSteps.checkSchemaTimestamp(collection, schemaTimestamp);
+          }
           throw toClientError(write, request, failure);
         });
   }

@@ -15,6 +15,7 @@ import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.role.proxy.context.RequestRetrier;
 import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.meta.PartitionMeta;
@@ -138,7 +139,8 @@ public final class WriteSteps {
   }
 
   private static boolean isStale(DbException error) {
-    return error.code() == ErrorCode.COLLECTION_SCHEMA_MISMATCH;
+    return error.code() == ErrorCode.COLLECTION_SCHEMA_MISMATCH
+        || RequestRetrier.isDroppedField(error);
   }
 
   private void invalidateSchema(WriteRequest request, CachedCollection collection) {
@@ -149,7 +151,7 @@ public final class WriteSteps {
 
   /// Rejects a write that was built for another schema. Clients identify a schema by the timestamp
   /// of its last change, or send 0 to skip the check.
-  private static void checkSchemaTimestamp(CachedCollection collection, long clientSchemaTs) {
+  static void checkSchemaTimestamp(CachedCollection collection, long clientSchemaTs) {
     long current = collection.meta().updateTs().value();
     if (clientSchemaTs != 0 && clientSchemaTs != current) {
       throw DbException.withExactMessage(
