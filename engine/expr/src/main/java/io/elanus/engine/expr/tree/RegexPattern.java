@@ -16,7 +16,7 @@ public record RegexPattern(Regex regex) implements TextPattern {
 
   @Override
   public String text() {
-    return regex.pattern().pattern();
+    return regex.expression();
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.elanus.engine.text.regex;
 
 import com.google.re2j.Pattern;
+import com.google.re2j.PatternSyntaxException;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.loop.LoopThread;
 import io.elanus.base.work.WorkScope;
@@ -10,20 +11,30 @@ import java.util.Arrays;
 /// A regular expression in RE2 syntax whose compiled size is bounded and whose matching can be
 /// cancelled through the current [WorkScope].
 ///
+/// @param expression the text as the client has written it
+/// @param pattern its compiled [translation][Re2Translator]
 /// @param sizeBytes the estimated heap of the compiled program and of one matcher
-public record Regex(Pattern pattern, long sizeBytes) {
+public record Regex(String expression, Pattern pattern, long sizeBytes) {
   /// Matching a longer value can take long enough to need cancellation.
   private static final int SHORT_VALUE_BYTES = 256;
 
   /// Reserves the program's memory and compiles it.
   ///
   /// @param flags those of [Pattern], except `CASE_INSENSITIVE`
-  /// @throws com.google.re2j.PatternSyntaxException if the expression is malformed or too large
+  /// @throws PatternSyntaxException if the expression is malformed or too large
   public static Regex compile(String expression, int flags) {
     LoopThread.forbid("a regular expression");
-    long sizeBytes = RegexSizeEstimator.estimateBytes(expression);
-    WorkScope.reserve(sizeBytes);
-    return new Regex(Pattern.compile(expression, flags), sizeBytes);
+    Re2Translator.Translation translation = Re2Translator.translate(expression);
+    WorkScope.reserve(translation.sizeBytes());
+    try {
+      Pattern pattern = Pattern.compile(translation.expression(), flags);
+      return new Regex(expression, pattern, translation.sizeBytes());
+    } catch (PatternSyntaxException e) {
+      // The error must not quote text that the client has not written.
+      throw translation.expression().equals(expression) || expression.contains(e.getPattern())
+          ? e
+          : new PatternSyntaxException(e.getDescription(), expression);
+    }
   }
 
   /// Returns whether the expression matches anywhere in `text`.

@@ -3,6 +3,7 @@ package io.elanus.engine.text.regex;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import java.util.List;
 import java.util.Random;
@@ -33,11 +34,79 @@ class RegexTest {
   }
 
   @Test
-  void rejectsCaseFoldingThatWouldNeverEnd() {
-    for (String expression :
-        List.of("(?i)ᲀ", "(?i:\\x{01c88})", "(?i)[\\x80-\\x{ffff}]", "(?i)\\Qᲀ")) {
-      assertThatThrownBy(() -> Regex.compile(expression, /* flags= */ 0))
-          .hasMessageContaining("U+1C80");
+  void knowsCurrentUnicode() {
+    assertFinds("\\p{Sc}", "€₺₽₿", "e1😀");
+    assertFinds("\\p{So}", "👍😀🙂🤔🫠", "€a");
+    assertFinds("[^\\P{So}\\d]", "🤔", "1a");
+    assertFinds("\\p{^L}", "1🤔", "a𞤀鿐");
+    assertFinds("\\p{Adlam}|\\p{Han}|\\p{Yi}", "𞤀鿐ꀀ", "a");
+    assertFinds("\\pC", "\0\u200b", "a\u0378");
+    assertFinds("\\P{Any}", "", "a🤔");
+  }
+
+  @Test
+  void foldsTheCaseOfAllLetters() {
+    assertFinds("(?i)[a-zà-ỹ]", "PởỞò", "1€");
+    assertFinds("(?i)[\\x80-\\x{ffff}]", "ᲀkS", "a");
+    for (String expression : List.of("(?i)ᲀ", "(?i:\\x{01c80})", "(?i)\\Qᲀ", "(?i)в", "(?i)[В]")) {
+      assertFinds(expression, "ᲀвВ", "б");
+    }
+    assertFinds("(?i)[^в]", "бa", "ᲀвВ");
+    assertFinds("(?i)\\p{Lu}", "aAᲀ𞤢", "1");
+    assertFinds("(?i)i", "iI", "İıᲀᲈ");
+    assertFinds("(?i:é)|ö|((?i)ä)|ü|(?i)å|(?-i)ø", "ÉöÄüÅø", "ÖÜØ");
+  }
+
+  private static void assertFinds(String expression, String members, String others) {
+    Regex regex = Regex.compile(expression, /* flags= */ 0);
+    assertThat(
+            (members + others)
+                .codePoints()
+                .mapToObj(Character::toString)
+                .filter(regex::find)
+                .collect(Collectors.joining()))
+        .as(expression)
+        .isEqualTo(members);
+  }
+
+  @Test
+  void errorsQuoteTheOriginalExpression() {
+    assertThatThrownBy(() -> Regex.compile("(\\pL", /* flags= */ 0))
+        .hasMessageEndingWith("`(\\pL`");
+    assertThatThrownBy(() -> Regex.compile("\\p{Elvish}", /* flags= */ 0))
+        .hasMessageContaining("\\p{Elvish}");
+  }
+
+  /// On characters that the library knows, the translation changes neither what is accepted nor
+  /// what matches.
+  @Test
+  void translationKeepsTheMeaning() {
+    List<String> parts =
+        List.of(
+            ("a K é Σ z ( (?: (?i) (?i) (?-i) (?i: ) ) [ [ [^ ] ] ^ $ - - [:upper:] [:^lower:] \\ \\Q \\E"
+                    + " \\d \\W \\s \\b \\pL \\P{Greek} \\p{^Nd} \\x41 \\x{e9} \\101 \\0 \\7 \\n \\q | * ? {2} .")
+                .split(" "));
+    List<String> texts =
+        List.of("", "a", "A", "k", "É", "é", "ς", "1", "-", "]", "\n", "aa", "éÉ", "Ka z");
+    Random random = new Random(1);
+    for (int i = 0; i < 50_000; i++) {
+      String expression =
+          random
+              .ints(1 + random.nextInt(7), 0, parts.size())
+              .mapToObj(parts::get)
+              .collect(Collectors.joining());
+      Pattern original;
+      try {
+        original = Pattern.compile(expression);
+      } catch (PatternSyntaxException e) {
+        assertThatThrownBy(() -> Regex.compile(expression, /* flags= */ 0), "%s", expression)
+            .isInstanceOf(PatternSyntaxException.class);
+        continue;
+      }
+      Regex regex = Regex.compile(expression, /* flags= */ 0);
+      assertThat(texts.stream().filter(regex::find).toList())
+          .as(expression)
+          .isEqualTo(texts.stream().filter(text -> original.matcher(text).find()).toList());
     }
   }
 
