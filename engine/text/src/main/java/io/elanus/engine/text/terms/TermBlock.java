@@ -8,6 +8,7 @@ import java.lang.foreign.SegmentAllocator;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -28,8 +29,11 @@ final class TermBlock {
 
   private static final int POSITION_BYTES = 4;
 
-  /// The heap size of a [PhrasePositions] with its reader, before it grows.
-  private static final int PHRASE_TERM_BYTES = 128;
+  /// The heap size of a [TermPositions] with its reader and its map entry, before it grows.
+  private static final int PHRASE_TERM_BYTES = 192;
+
+  /// A mismatch after more agreeing terms than this is remembered, because it was costly to find.
+  private static final int CHEAP_AGREEMENTS = 8;
 
   /// Advancing all terms to a row of the rarest costs as much as reading this many into masks.
   private static final int DENSE_RATIO = 32;
@@ -204,24 +208,31 @@ final class TermBlock {
   /// Advances the terms in turn until they agree on a row, and only then decodes its positions.
   private static void matchByRows(
       PositionPostings.Reader[] postings, TermQuery.Phrase query, long[] out) {
-    int n = postings.length;
-    PhrasePositions[] phraseTerms = new PhrasePositions[n];
-    for (int i = 0; i < n; i++) {
-      phraseTerms[i] = new PhrasePositions(postings[i], query.offsets()[i]);
+    // All occurrences of a term in the phrase share its positions, which are decoded once.
+    Map<Long, TermPositions> byTerm = new LinkedHashMap<>();
+    TermPositions[] phraseTerms = new TermPositions[postings.length];
+    for (int i = 0; i < postings.length; i++) {
+      PositionPostings.Reader reader = postings[i];
+      phraseTerms[i] = byTerm.computeIfAbsent(query.terms()[i], _ -> new TermPositions(reader));
     }
+    TermPositions[] distinct = byTerm.values().toArray(TermPositions[]::new);
+    int n = distinct.length;
     Cancellation cancellation = WorkScope.cancellation();
     int row = 0;
     int agreeing = 0;
     for (int i = 0; ; i = i + 1 == n ? 0 : i + 1) {
       cancellation.check();
-      int next = phraseTerms[i].advance(row);
+      int next = distinct[i].advance(row);
       if (next == ROWS) {
         return;
       }
       agreeing = next == row ? agreeing + 1 : 1;
       row = next;
       if (agreeing == n) {
-        if (isWithinSlop(phraseTerms, query.slop(), cancellation)) {
+        for (TermPositions positions : distinct) {
+          positions.readRow();
+        }
+        if (isWithinSlop(phraseTerms, query, cancellation)) {
           out[row >> 6] |= 1L << row;
         }
         row++;
@@ -252,44 +263,52 @@ final class TermBlock {
     return true;
   }
 
-  /// Returns whether one phrase start per term can be chosen so that all are within `slop`.
-  /// Repeatedly advances the term with the smallest start.
+  /// Returns whether one phrase start per term can be chosen so that all are within the slop. Moves
+  /// a window of that width forward whenever a term has no start in it, until all terms agree.
+  ///
+  /// Any order of the terms gives the same result. This one keeps repetitive texts from confirming
+  /// most of the phrase again after each move. A word of the text that broke the match then lies
+  /// under a slightly earlier term, so the terms are visited backward. A word of the phrase that
+  /// broke it, the *suspect*, tends to do so again, so it is checked first.
   private static boolean isWithinSlop(
-      PhrasePositions[] phraseTerms, long slop, Cancellation cancellation) {
-    int max = Integer.MIN_VALUE;
-    for (PhrasePositions positions : phraseTerms) {
-      positions.readStarts();
-      max = Math.max(max, positions.start());
-    }
-    while (true) {
+      TermPositions[] phraseTerms, TermQuery.Phrase query, Cancellation cancellation) {
+    int n = phraseTerms.length;
+    // No two starts are farther apart, and the limit prevents an overflow.
+    long slop = Math.min(query.slop(), 1L << Integer.SIZE);
+    long from = Integer.MIN_VALUE - slop;
+    int suspect = n - 1;
+    int next = n - 1;
+    // The suspect's turn is the one at -1, and does not count.
+    for (int agreeing = -1; agreeing < n; ) {
       cancellation.check();
-      PhrasePositions first = phraseTerms[0];
-      for (PhrasePositions positions : phraseTerms) {
-        first = positions.start() < first.start() ? positions : first;
-      }
-      if ((long) max - first.start() <= slop) {
-        return true;
-      }
-      if (++first.cursor == first.count) {
+      int i = agreeing < 0 ? suspect : next;
+      next = agreeing < 0 ? next : (next == 0 ? n : next) - 1;
+      int offset = query.offsets()[i];
+      int position = phraseTerms[i].ceiling(from + offset);
+      if (position < 0) {
         return false;
       }
-      max = Math.max(max, first.start());
+      if (position - offset <= from + slop) {
+        agreeing++;
+      } else {
+        from = position - offset - slop;
+        suspect = agreeing > CHEAP_AGREEMENTS ? i : suspect;
+        agreeing = -1;
+      }
     }
+    return true;
   }
 
-  /// Iterates over the rows of one phrase term. After [#readStarts], `starts` holds the term's
-  /// positions minus its offset in the phrase, in ascending order.
-  private static final class PhrasePositions {
+  /// Iterates over the rows of one term. After [#readRow], `positions` holds those of the term in
+  /// that row, in ascending order.
+  private static final class TermPositions {
     private final PositionPostings.Reader postings;
-    private final int offset;
     private boolean hasNext;
-    private int[] starts = new int[4];
+    private int[] positions = new int[4];
     private int count;
-    private int cursor;
 
-    PhrasePositions(PositionPostings.Reader postings, int offset) {
+    TermPositions(PositionPostings.Reader postings) {
       this.postings = postings;
-      this.offset = offset;
       this.hasNext = postings.next();
     }
 
@@ -299,30 +318,34 @@ final class TermBlock {
       return hasNext ? postings.row() : ROWS;
     }
 
-    /// Reads the starts of the current row, which leaves that row.
-    void readStarts() {
+    /// Reads the positions of the current row, which leaves that row.
+    void readRow() {
       int row = postings.row();
       boolean isSorted = true;
-      cursor = 0;
       count = 0;
       do {
-        if (count == starts.length) {
-          // A phrase can repeat a term that a row has thousands of times.
+        if (count == positions.length) {
+          // A row can have a term millions of times.
           WorkScope.reserve((long) POSITION_BYTES * count);
-          starts = Arrays.copyOf(starts, 2 * count);
+          positions = Arrays.copyOf(positions, 2 * count);
         }
-        starts[count] = postings.position() - offset;
-        isSorted &= count == 0 || starts[count - 1] <= starts[count];
+        positions[count] = postings.position();
+        isSorted &= count == 0 || positions[count - 1] <= positions[count];
         count++;
         hasNext = postings.next();
       } while (hasNext && postings.row() == row);
       if (!isSorted) {
-        Arrays.sort(starts, 0, count);
+        Arrays.sort(positions, 0, count);
       }
     }
 
-    int start() {
-      return starts[cursor];
+    /// Returns the first position at or after `target`, or -1 if there is none.
+    int ceiling(long target) {
+      if (target > positions[count - 1]) {
+        return -1;
+      }
+      int found = Arrays.binarySearch(positions, 0, count, (int) Math.max(0, target));
+      return positions[found < 0 ? -found - 1 : found];
     }
   }
 }

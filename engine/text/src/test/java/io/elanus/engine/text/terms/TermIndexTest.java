@@ -288,6 +288,28 @@ class TermIndexTest {
     }
   }
 
+  /// The positions of each occurrence of a word in the phrase would fill gigabytes.
+  @Test
+  void matchesLongRepetitivePhrases() {
+    String half = "a b ".repeat(50_000);
+    String flawed = half + "a a " + half;
+    TermBlock block = new TermBlock(Columns.HEAP);
+    block.add(0, half.repeat(3), ANALYZER);
+    block.add(1, (half + "c ").repeat(3), ANALYZER);
+    block.add(2, half + flawed, ANALYZER);
+    block.add(3, "a b", ANALYZER);
+
+    assertThat(matchPhrase(block, flawed, 0)).isEqualTo(0b0100);
+    assertThat(matchPhrase(block, half + half, 0)).isEqualTo(0b0101);
+    assertThat(matchPhrase(block, half + half, 1)).isEqualTo(0b0111);
+  }
+
+  private static long matchPhrase(TermBlock block, String phrase, int slop) {
+    long[] found = new long[1];
+    block.match(TermQuery.phrase(ANALYZER, phrase, slop), found);
+    return found[0];
+  }
+
   /// Segment files store these hashes, so they may only change with [PackedTerms#VERSION].
   @Test
   void termHashesAreStable() {
