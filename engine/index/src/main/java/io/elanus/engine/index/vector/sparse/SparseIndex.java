@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// An exact index over sparse vectors for IP and BM25. It searches its postings with
 /// [MaxScoreSearcher], and scans the rows if it has no postings or the filter is very selective.
 ///
-/// Thread-safe: immutable except for the lazily computed total length.
+/// Thread-safe: immutable except for the lazily computed totals.
 public final class SparseIndex implements VectorIndex {
   /// The cost of scoring one row, measured in postings read.
   private static final int POSTINGS_PER_ROW_SCAN = 32;
@@ -24,8 +24,11 @@ public final class SparseIndex implements VectorIndex {
   private final MetricType metric;
   final @Nullable SparsePostings postings;
 
-  /// Computed lazily; -1 until then.
-  private volatile long sumTotalTermFreq = -1;
+  /// Computed lazily.
+  private volatile @Nullable Totals totals;
+
+  /// The number of rows that have a term, and the sum of their lengths.
+  record Totals(int docCount, long sumTotalTermFreq) {}
 
   SparseIndex(SparseRows rows, MetricType metric, @Nullable SparsePostings postings) {
     this.rows = rows;
@@ -74,24 +77,27 @@ public final class SparseIndex implements VectorIndex {
     return postings == null ? 0 : postings.sizeBytes();
   }
 
-  /// Returns the sum of all document lengths.
-  long sumTotalTermFreq() {
-    long total = sumTotalTermFreq;
-    if (total < 0) {
-      total = 0;
+  Totals totals() {
+    Totals known = totals;
+    if (known == null) {
+      int docCount = 0;
+      long total = 0;
       // The stored lengths spare the first search a scan of the column.
       boolean hasLengths = postings != null && metric == MetricType.BM25;
       try {
         for (int row = 0; row < rows.count(); row++) {
-          total += (long) (hasLengths ? postings().lengthOf(row) : rows.length(row));
+          float length = hasLengths ? postings().lengthOf(row) : rows.length(row);
+          docCount += length > 0 ? 1 : 0;
+          total += (long) length;
         }
       } finally {
         rows.keepAlive();
         Reference.reachabilityFence(postings);
       }
-      sumTotalTermFreq = total;
+      known = new Totals(docCount, total);
+      totals = known;
     }
-    return total;
+    return known;
   }
 
   /// Returns the postings. Must not be called on a brute-force index.

@@ -19,7 +19,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Accumulates BM25 corpus statistics across segments: the number of documents, their total length,
-/// and the document frequencies of a fixed set of terms.
+/// and the document frequencies of a fixed set of terms. As in Lucene, a *document* is a row with
+/// at least one term, so null and empty texts change no score.
 ///
 /// Not thread-safe.
 public final class TermStatistics {
@@ -149,8 +150,9 @@ public final class TermStatistics {
       docFreqs[i] += count;
       postingCount += count;
     }
-    docCount += sparse.rows();
-    sumTotalTermFreq += sparse.sumTotalTermFreq();
+    SparseIndex.Totals totals = sparse.totals();
+    docCount += totals.docCount();
+    sumTotalTermFreq += totals.sumTotalTermFreq();
     if (visible == null || visible.isFull()) {
       return;
     }
@@ -162,8 +164,9 @@ public final class TermStatistics {
         forEachInvisible(
             visible,
             row -> {
-              docCount--;
-              sumTotalTermFreq -= (long) postings.lengthOf(row);
+              float length = postings.lengthOf(row);
+              docCount -= length > 0 ? 1 : 0;
+              sumTotalTermFreq -= (long) length;
             });
       } else {
         forEachInvisible(visible, row -> count(sparse.rows, row, -1));
@@ -203,8 +206,9 @@ public final class TermStatistics {
 
   /// Adds one row to the statistics if `sign` is 1, and removes it if `sign` is -1.
   private void count(SparseRows source, int row, int sign) {
-    docCount += sign;
-    sumTotalTermFreq += sign * (long) source.length(row);
+    float length = source.length(row);
+    docCount += length > 0 ? sign : 0;
+    sumTotalTermFreq += sign * (long) length;
     long end = source.endAddress(row);
     for (long pos = source.entriesAddress(row); pos < end; pos += SparseRows.ENTRY_BYTES) {
       int term = NativeMemory.intAt(pos);

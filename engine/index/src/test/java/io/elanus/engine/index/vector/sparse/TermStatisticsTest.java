@@ -21,7 +21,7 @@ class TermStatisticsTest {
   private static final int[] TERMS = {7, 0xF0000000, 0xF0000001};
 
   /// Returns 100 rows of length 4. Every second row has the first of [#TERMS], every fifth the
-  /// second, and none the third.
+  /// second, and none the third. They are followed by 28 rows without terms, as null texts yield.
   private static Column rows() {
     ColumnBuilder out = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, 100);
     for (int i = 0; i < 100; i++) {
@@ -29,6 +29,9 @@ class TermStatisticsTest {
       row.putInt(i % 2 == 0 ? 7 : 8).putFloat(1);
       row.putInt(i % 5 == 0 ? 0xF0000000 : 0xF0000002).putFloat(3);
       out.addBytes(row.array());
+    }
+    for (int i = 0; i < 28; i++) {
+      out.addBytes(new byte[0]);
     }
     return out.build();
   }
@@ -47,7 +50,8 @@ class TermStatisticsTest {
             MetricType.BM25,
             rows(),
             BuildContext.singleThreaded(/* seed= */ 1));
-    RowSet firstTen = RowSet.of(new long[] {1023, 0}, 100);
+    RowSet firstTen = RowSet.of(new long[] {1023, 1L << 63}, 128);
+    RowSet mostRows = RowSet.of(new long[] {-1, -1L >>> 20}, 128);
 
     TermStatistics byIndex = new TermStatistics(TERMS);
     byIndex.add(index, null);
@@ -58,6 +62,10 @@ class TermStatisticsTest {
     TermStatistics filteredByScan = new TermStatistics(TERMS);
     filteredByScan.add(rows(), 0, firstTen);
 
+    TermStatistics mostByIndex = new TermStatistics(TERMS);
+    mostByIndex.add(index, mostRows);
+
+    assertStatistics(mostByIndex, 100, 50, 20, 0);
     assertStatistics(byIndex, 100, 50, 20, 0);
     assertStatistics(byScan, 100, 50, 20, 0);
     assertStatistics(filteredByIndex, 10, 5, 2, 0);
