@@ -137,9 +137,15 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
     }
   }
 
+  /// Returns whether the server can run `model`, and prints its notice if it has one.
   boolean isReady(ModelId model) {
     try {
-      return describe(model).path("state").asString().equals("Ready");
+      JsonNode status = describe(model);
+      String notice = status.path("notice").asString("");
+      if (!notice.isEmpty()) {
+        terminal.note("warning: " + notice);
+      }
+      return status.path("state").asString().equals("Ready");
     } catch (CommandException e) {
       if (!e.isResponse() || e.is(ErrorCode.PRIVILEGE_NOT_PERMITTED)) {
         throw e;

@@ -89,7 +89,6 @@ final class ModelDownload {
         ModelStatus.State.DOWNLOADING,
         downloadedBytes.get(),
         totalBytes.get(),
-        /* dimension= */ 0,
         /* failReason= */ "");
   }
 

@@ -113,9 +113,16 @@ public final class ModelInstaller implements AutoCloseable {
                 ? CompletableFuture.completedFuture(status)
                 : models
                     .embed(model, List.of("dimension"), LocalEmbedder.callOf(context))
-                    .thenApply(vectors ->
-                        new ModelStatus(
-                            ModelStatus.State.READY, 0, 0, vectors.getFirst().length, "")));
+                    .thenApplyAsync(
+                        vectors ->
+                            new ModelStatus(
+                                ModelStatus.State.READY,
+                                0,
+                                0,
+                                vectors.getFirst().length,
+                                "",
+                                models.noticeOf(model)),
+                        blocking));
   }
 
   private @Nullable ModelStatus statusUnlessInstalled(ModelId model) {
@@ -141,9 +148,9 @@ public final class ModelInstaller implements AutoCloseable {
           job.canceled.get()
               ? "the download was canceled"
               : String.valueOf(WireStatus.classify(job.done.exceptionNow()).getMessage());
-      return new ModelStatus(ModelStatus.State.FAILED, 0, 0, 0, reason);
+      return new ModelStatus(ModelStatus.State.FAILED, 0, 0, reason);
     }
-    return new ModelStatus(ModelStatus.State.NOT_INSTALLED, 0, 0, 0, "");
+    return new ModelStatus(ModelStatus.State.NOT_INSTALLED, 0, 0, "");
   }
 
   /// Starts the download of a model unless it is installed or being installed, and then behaves

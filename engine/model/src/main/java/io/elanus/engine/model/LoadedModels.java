@@ -8,6 +8,7 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Reservation;
+import io.elanus.base.schema.ModelId;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.Timers;
 import java.nio.file.Path;
@@ -50,8 +51,8 @@ final class LoadedModels implements AutoCloseable {
   private final WorkPool readers;
   private final ModelProcess.Context context;
 
-  /// By directory, least recently used first.
-  private final SequencedMap<Path, Entry> entries = new LinkedHashMap<>();
+  /// By configuration, least recently used first.
+  private final SequencedMap<ModelDirectory, Entry> entries = new LinkedHashMap<>();
 
   private Timers.@Nullable Cancellable checks;
   private long rejectionsAtLastCheck;
@@ -72,9 +73,14 @@ final class LoadedModels implements AutoCloseable {
   }
 
   /// Returns the configuration with which a model is loaded, or null if it is not.
-  synchronized @Nullable ModelDirectory filesOf(Path directory) {
-    Entry entry = entries.get(directory);
-    return entry == null || entry.process.hasEnded() ? null : entry.process.files();
+  synchronized @Nullable ModelDirectory filesOf(Path directory, ModelId model) {
+    for (Entry entry : entries.values()) {
+      ModelDirectory files = entry.process.files();
+      if (files.directory().equals(directory) && files.serves(model) && !entry.process.hasEnded()) {
+        return files;
+      }
+    }
+    return null;
   }
 
   /// Makes a [call][ModelProcess#call] once there is memory for it. Blocks.
@@ -110,7 +116,7 @@ final class LoadedModels implements AutoCloseable {
         throw DbException.of(ErrorCode.DEADLINE_EXCEEDED);
       }
       unloadIf(each -> each.process.hasEnded() || files.replaces(each.process.files()));
-      Entry entry = entries.get(files.directory());
+      Entry entry = entries.get(files);
       if (entry == null
           && entries.size() < MAX_MODELS
           && tryReserve(files.residentBytes() + bytes)) {
@@ -153,7 +159,7 @@ final class LoadedModels implements AutoCloseable {
   }
 
   private Entry use(Entry entry) {
-    entries.putLast(entry.process.files().directory(), entry);
+    entries.putLast(entry.process.files(), entry);
     entry.calls++;
     runningCalls++;
     if (checks == null) {
@@ -212,7 +218,7 @@ final class LoadedModels implements AutoCloseable {
 
   private void unloadIf(Predicate<Entry> condition) {
     for (Entry entry : entries.values().stream().filter(condition).toList()) {
-      entries.remove(entry.process.files().directory());
+      entries.remove(entry.process.files());
       entry.process.end(
           isClosed
               ? shuttingDown()

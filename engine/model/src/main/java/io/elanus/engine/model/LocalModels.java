@@ -19,6 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Runs the ONNX models of one directory, each in a child process that starts on first use. Models,
 /// and the requests to one model, share the threads fairly.
@@ -39,6 +41,8 @@ public final class LocalModels implements AutoCloseable {
 
   /// The JSON file of a downloaded model whose member `revision` is its commit.
   public static final String SOURCE_FILE = "elanus_source.json";
+
+  private static final Logger log = LoggerFactory.getLogger(LocalModels.class);
 
   private static final int QUEUE_CAPACITY = 4096;
 
@@ -68,8 +72,8 @@ public final class LocalModels implements AutoCloseable {
   private final LoadedModels loaded;
   private final Set<FairBatchRunner<?>> inFlight = ConcurrentHashMap.newKeySet();
 
-  /// The digest of a directory while its files have the same [stamp][ModelDirectory#stampOf].
-  private record Mismatch(String stamp, String digest) {}
+  /// The contents of a directory while its files have the same [stamp][ModelDirectory#stampOf].
+  private record Mismatch(String stamp, ModelDirectory files) {}
 
   /// Rejects further requests for another digest without reading all weights again.
   private final Map<Path, Mismatch> mismatches = new ConcurrentHashMap<>();
@@ -190,6 +194,13 @@ public final class LocalModels implements AutoCloseable {
     return locate(model) != null;
   }
 
+  /// Returns how to embed texts anew if `model` is pinned to an outdated pooling, and otherwise an
+  /// empty string. Blocks.
+  public String noticeOf(ModelId model) {
+    ModelDirectory files = locate(model);
+    return files != null && files.isOutdated() ? files.outdatedNotice(model.name()) : "";
+  }
+
   private @Nullable ModelDirectory locate(ModelId model) {
     ModelDirectory files = model.isPinned() ? filesAt(model.versionedName(), model) : null;
     if (files == null) {
@@ -209,16 +220,23 @@ public final class LocalModels implements AutoCloseable {
     if (directory == null || !Files.isDirectory(directory)) {
       return null;
     }
-    ModelDirectory files = loaded.filesOf(directory);
-    if (files == null || !model.accepts(files.digest())) {
+    ModelDirectory files = loaded.filesOf(directory, model);
+    if (files == null) {
       String stamp = ModelDirectory.stampOf(directory);
       Mismatch known = mismatches.get(directory);
-      if (known != null && known.stamp.equals(stamp) && !model.accepts(known.digest)) {
+      if (known != null
+          && known.stamp.equals(stamp)
+          && !model.accepts(known.files.digest())
+          && !model.accepts(known.files.flaggedDigest())) {
         return null;
       }
-      files = ModelDirectory.read(directory, model.name());
+      files = ModelDirectory.read(directory, model);
       if (!model.accepts(files.digest())) {
-        mismatches.put(directory, new Mismatch(stamp, files.digest()));
+        mismatches.put(directory, new Mismatch(stamp, files));
+      } else if (files.isOutdated()) {
+        log.atWarn()
+            .addKeyValue("model", model.versionedName())
+            .log(files.outdatedNotice(model.name()));
       }
     }
     return model.accepts(files.digest()) ? files : null;
@@ -253,7 +271,7 @@ public final class LocalModels implements AutoCloseable {
   /// Blocks.
   public void check(Path directory, ModelId model) {
     String name = model.name();
-    ModelDirectory files = ModelDirectory.read(directory, name);
+    ModelDirectory files = ModelDirectory.read(directory, model);
     if (!model.accepts(files.digest())) {
       throw DbException.invalid(
           "the available model [%s] has the digest %s, but the stored vectors need %s; copy the original files into the model directory"

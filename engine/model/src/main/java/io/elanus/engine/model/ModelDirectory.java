@@ -12,6 +12,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -39,6 +40,10 @@ import tools.jackson.databind.node.StringNode;
 /// @param weightBytes the size of the ONNX file and of its external data
 /// @param tokenizerBytes an estimate of the loaded tokenizer's memory
 /// @param digest covers the weights, the tokenizer and the options, but not the layout of the files
+/// @param flaggedDigest the digest with the pooling of the `pooling_mode_*` flags. Functions have
+///   it if a release that ignored `pooling_mode` has pinned them.
+/// @param isOutdated whether `pooling` is that of such a function, although the model declares
+///   another
 record ModelDirectory(
     Path directory,
     Path onnx,
@@ -49,7 +54,9 @@ record ModelDirectory(
     boolean truncatesLeft,
     long weightBytes,
     long tokenizerBytes,
-    String digest) {
+    String digest,
+    String flaggedDigest,
+    boolean isOutdated) {
   /// Does not retain property names, of which a tokenizer has one per token.
   private static final JsonMapper JSON =
       JsonMapper.builder(
@@ -82,7 +89,19 @@ record ModelDirectory(
   /// A larger `model_max_length` means that no limit is declared; some tokenizers write 10³⁰.
   private static final int NO_LIMIT = 1_000_000;
 
+  /// The values of `pooling_mode`, which replaces the flags since sentence-transformers 5.4.
   private static final Map<String, Pooling> MODES =
+      Map.of(
+          "mean",
+          Pooling.MEAN,
+          "cls",
+          Pooling.CLS,
+          "max",
+          Pooling.MAX,
+          "lasttoken",
+          Pooling.LAST_TOKEN);
+
+  private static final Map<String, Pooling> FLAGS =
       Map.of(
           "pooling_mode_mean_tokens", Pooling.MEAN,
           "pooling_mode_cls_token", Pooling.CLS,
@@ -105,6 +124,12 @@ record ModelDirectory(
   /// Reads the configuration, and all weights for the digest. Throws PARAMETER_INVALID for a
   /// missing file or an unsupported module.
   static ModelDirectory read(Path directory, String name) {
+    return read(directory, ModelId.unpinned(name));
+  }
+
+  /// Like [#read(Path, String)], but keeps the pooling that `model` is pinned to.
+  static ModelDirectory read(Path directory, ModelId model) {
+    String name = model.name();
     Path onnx = findFile(directory, "model.onnx", MAX_ONNX_BYTES);
     if (onnx == null) {
       onnx = findFile(directory, "onnx/model.onnx", MAX_ONNX_BYTES);
@@ -132,9 +157,18 @@ record ModelDirectory(
         }
       }
     }
-    Pooling mode = pooling(name, readJson(directory, pooling + "/config.json"));
+    JsonNode config = readJson(directory, pooling + "/config.json");
     int maxTokens = maxTokens(directory);
     List<Path> weights = weightFiles(onnx);
+    String rest = " " + normalizes + " " + maxTokens + digestsOf(tokenizer, weights);
+    Pooling flagged = flaggedPooling(config);
+    Pooling declared =
+        config.has("pooling_mode") ? namedPooling(config.get("pooling_mode")) : flagged;
+    String flaggedDigest = flagged == null ? "" : digestOf(flagged, rest);
+    Pooling mode = model.isPinned() && model.accepts(flaggedDigest) ? flagged : declared;
+    if (mode == null) {
+      throw DbException.invalid("model [" + name + "] uses an unsupported pooling mode: " + config);
+    }
     return new ModelDirectory(
         directory,
         onnx,
@@ -147,14 +181,20 @@ record ModelDirectory(
         // A Unigram tokenizer builds a trie with a hash table in each node.
         tokenizer.toFile().length()
             * (tokenizerOption(directory, name, "model", "type").equals("Unigram") ? 34 : 12),
-        digestOf(mode.name() + " " + normalizes + " " + maxTokens, tokenizer, weights));
+        digestOf(mode, rest),
+        flaggedDigest,
+        mode != declared);
   }
 
   /// Functions store the result, so its definition must not change.
-  private static String digestOf(String options, Path tokenizer, List<Path> weights) {
-    StringBuilder parts = new StringBuilder(options).append(' ').append(digestOf(tokenizer));
-    weights.forEach(file -> parts.append(' ').append(digestOf(file)));
-    return Sha256.hex(parts.toString().getBytes(StandardCharsets.UTF_8));
+  private static String digestOf(Pooling pooling, String rest) {
+    return Sha256.hex((pooling.name() + rest).getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static String digestsOf(Path tokenizer, List<Path> weights) {
+    return Stream.concat(Stream.of(tokenizer), weights.stream())
+        .map(file -> " " + digestOf(file))
+        .collect(Collectors.joining());
   }
 
   private static String digestOf(Path file) {
@@ -177,9 +217,23 @@ record ModelDirectory(
     }
   }
 
-  /// Returns whether the directory of `other` now has this different model.
+  /// Returns whether the directory of `other` now has this different model. The same files serve an
+  /// outdated pooling and the declared one side by side, while texts are embedded anew.
   boolean replaces(ModelDirectory other) {
-    return directory.equals(other.directory) && !digest.equals(other.digest);
+    return directory.equals(other.directory)
+        && !digest.equals(other.digest)
+        && !(isOutdated != other.isOutdated && flaggedDigest.equals(other.flaggedDigest));
+  }
+
+  /// Returns whether this configuration computes the vectors of `model`.
+  boolean serves(ModelId model) {
+    return model.isPinned() ? model.accepts(digest) : !isOutdated;
+  }
+
+  /// Returns what the owner of a collection has to know if this configuration [#isOutdated].
+  String outdatedNotice(String name) {
+    return "model [%s] declares another pooling than the %s pooling of the vectors that are stored for it, which their functions keep; for better results, embed the texts anew: add a nullable vector field and a function with this model but without %s, index and search that field, and drop the old one"
+        .formatted(name, pooling.name().toLowerCase(Locale.ROOT), ModelId.DIGEST_PARAM);
   }
 
   /// Returns the commit from which the model was downloaded, or an empty string.
@@ -233,19 +287,19 @@ record ModelDirectory(
     }
   }
 
-  private static Pooling pooling(String name, JsonNode config) {
-    Pooling found = null;
-    for (Map.Entry<String, JsonNode> setting : config.properties()) {
-      if (setting.getKey().startsWith("pooling_mode_") && setting.getValue().asBoolean(false)) {
-        Pooling mode = MODES.get(setting.getKey());
-        if (mode == null || found != null) {
-          throw DbException.invalid(
-              "model [" + name + "] uses an unsupported pooling mode: " + setting.getKey());
-        }
-        found = mode;
-      }
-    }
-    return found == null ? Pooling.MEAN : found;
+  /// Returns null for an unknown mode, and for a list of several, whose results are concatenated.
+  private static @Nullable Pooling namedPooling(JsonNode value) {
+    JsonNode mode = value.isArray() && value.size() == 1 ? value.get(0) : value;
+    return mode.isString() ? MODES.get(mode.stringValue()) : null;
+  }
+
+  /// Returns null if an unknown flag or several are set.
+  private static @Nullable Pooling flaggedPooling(JsonNode config) {
+    List<String> set =
+        config.propertyNames().stream()
+            .filter(key -> key.startsWith("pooling_mode_") && config.get(key).asBoolean(false))
+            .toList();
+    return set.isEmpty() ? Pooling.MEAN : set.size() == 1 ? FLAGS.get(set.getFirst()) : null;
   }
 
   private static int maxTokens(Path directory) {

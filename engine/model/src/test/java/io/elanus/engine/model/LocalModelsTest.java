@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -113,7 +114,52 @@ class LocalModelsTest {
     assertThat(read.normalizes()).isFalse();
     Files.writeString(pooling, "{\"pooling_mode_weightedmean_tokens\": true}");
     assertThatThrownBy(() -> ModelDirectory.read(embedder, "embedder"))
-        .hasMessageContaining("unsupported pooling mode: pooling_mode_weightedmean_tokens");
+        .hasMessageContainingAll("unsupported pooling mode", "pooling_mode_weightedmean_tokens");
+  }
+
+  private void declarePooling(String members) throws IOException {
+    Path directory = Files.createDirectories(embedder.resolve("1_Pooling"));
+    Files.writeString(directory.resolve("config.json"), "{" + members.replace('\'', '"') + "}");
+  }
+
+  @Test
+  void readsThePoolingModeByName() throws IOException {
+    Map<String, Pooling> modes =
+        Map.of(
+            "'mean'", Pooling.MEAN,
+            "'cls'", Pooling.CLS,
+            "['max']", Pooling.MAX,
+            "'lasttoken', 'pooling_mode_weightedmean_tokens': true", Pooling.LAST_TOKEN);
+    for (Map.Entry<String, Pooling> mode : modes.entrySet()) {
+      declarePooling("'pooling_mode': " + mode.getKey());
+      assertThat(ModelDirectory.read(embedder, "embedder").pooling()).isEqualTo(mode.getValue());
+    }
+    for (String unknown : List.of("'weightedmean'", "['cls', 'mean']", "[]", "true", "null")) {
+      declarePooling("'pooling_mode': " + unknown);
+      assertRejected("embedder", "unsupported pooling mode");
+    }
+  }
+
+  /// Earlier releases ignored `pooling_mode`, and so pinned the digest of a model without it.
+  @Test
+  void aPinnedFunctionKeepsThePoolingOfItsStoredVectors() throws IOException {
+    LocalModels.Call call = LocalModels.Call.BACKGROUND;
+    List<String> text = List.of("a b");
+    ModelId stored = models.identify("embedder", call).join();
+    declarePooling("'pooling_mode': 'weightedmean'");
+    assertThat(ModelDirectory.read(embedder, stored).pooling()).isEqualTo(Pooling.MEAN);
+    declarePooling("'pooling_mode': 'cls'");
+    ModelId added = models.identify("embedder", call).join();
+    assertThat(models.isInstalled(new ModelId("embedder", "0".repeat(64), ""))).isFalse();
+
+    for (int round = 0; round < 2; round++) {
+      assertThat(models.embed(stored, text, call).join().getFirst())
+          .containsExactly(new float[] {0.6f, 0.8f}, within(1e-6f));
+      assertThat(embed("embedder", text).getFirst()).containsExactly(1, 0);
+      assertThat(models.embed(added, text, call).join().getFirst()).containsExactly(1, 0);
+    }
+    assertThat(models.noticeOf(stored)).contains("mean pooling", "embed the texts anew");
+    assertThat(models.noticeOf(added)).isEmpty();
   }
 
   @Test

@@ -61,6 +61,7 @@ final class ModelRoutes {
             .put("downloadedBytes", model.downloadedBytes())
             .put("totalBytes", model.totalBytes())
             .put("dimension", model.dimension())
-            .put("failReason", model.failReason()));
+            .put("failReason", model.failReason())
+            .put("notice", model.notice()));
   }
 }

@@ -72,8 +72,15 @@ public interface AdminApi {
   /// A local model whose `state` is `NotInstalled`, `Downloading`, `Failed` or `Ready`. A download
   /// has received `downloadedBytes` of `totalBytes`, a failed one has a `failReason`, and a ready
   /// model returns vectors of length `dimension`.
+  ///
+  /// @param notice what the users of a ready model should do about it, or empty
   record LocalModel(
-      String state, long downloadedBytes, long totalBytes, int dimension, String failReason) {}
+      String state,
+      long downloadedBytes,
+      long totalBytes,
+      int dimension,
+      String failReason,
+      String notice) {}
 
   /// Runs a replication request of an operator or of another cluster. Requires an administrator.
   CompletableFuture<ReplicationResponse> replicate(CallContext context, ReplicationRequest request);

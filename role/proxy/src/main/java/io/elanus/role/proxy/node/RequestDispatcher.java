@@ -354,7 +354,8 @@ final class RequestDispatcher implements ProxyApi {
         status.downloadedBytes(),
         status.totalBytes(),
         status.dimension(),
-        status.failReason());
+        status.failReason(),
+        status.notice());
   }
 
   @Override
