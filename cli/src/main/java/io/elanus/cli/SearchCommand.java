@@ -93,7 +93,8 @@ final class SearchCommand implements Command {
       searches.forEach(search -> search.put("limit", Math.max(limit, MIN_WEIGHTED_CANDIDATES)));
       request.putArray("search").addAll(searches);
       ObjectNode rerank = request.putObject("rerank").put("strategy", "weighted");
-      ArrayNode weights = rerank.putObject("params").putArray("weights");
+      // The weights suit the raw scores.
+      ArrayNode weights = rerank.putObject("params").put("norm_score", false).putArray("weights");
       weights.add(1.0).add(model.get().keywordWeight).add(PHRASE_WEIGHT);
     } else {
       searches.forEach(search -> search.put("limit", Math.max(limit, MIN_CANDIDATES)));

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// QueryNodes while they search segments.
 public final class BoostParser {
   static final String NAME = "boost";
+  private static final List<String> KEYS = List.of("reranker", "filter", "weight", "random_score");
 
   private BoostParser() {}
 
@@ -34,7 +35,7 @@ public final class BoostParser {
     List<ReadRequest.Boost> boosts = new ArrayList<>();
     for (FunctionScore.Function function : score.functions()) {
       if (RerankerParser.name(function).equals(NAME)) {
-        boosts.add(parseBoost(function.params(), collection, filters));
+        boosts.add(parseBoost(RerankerParser.lowerKeys(function.params()), collection, filters));
       }
     }
     if (boosts.isEmpty()) {
@@ -59,12 +60,20 @@ public final class BoostParser {
     List<String> filters = new ArrayList<>();
     score
         .functions()
-        .forEach(function -> filters.add(function.params().getOrDefault("filter", "")));
+        .forEach(function ->
+            filters.add(RerankerParser.lowerKeys(function.params()).getOrDefault("filter", "")));
     return filters;
   }
 
   private static ReadRequest.Boost parseBoost(
       Map<String, String> params, CachedCollection collection, RequestFilters filters) {
+    RerankerParser.rejectFieldScore(params);
+    for (String key : params.keySet()) {
+      // With a misspelled filter, the boost would apply to every row.
+      if (!KEYS.contains(key)) {
+        throw DbException.invalid("unknown boost param " + key + ", must be one of " + KEYS);
+      }
+    }
     String filter = RequestParams.getString(params, "filter");
     String weight = params.get("weight");
     if (weight == null) {

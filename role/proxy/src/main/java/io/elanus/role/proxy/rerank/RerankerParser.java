@@ -48,6 +48,7 @@ public final class RerankerParser {
   /// @param searches the number of sub-searches; 1 for a plain search
   public static Fusion.@Nullable Scorer parseFunctions(
       FunctionScore score, CollectionSchema schema, int searches) {
+    rejectFieldScore(score.params());
     Fusion.Scorer found = null;
     for (FunctionScore.Function function : score.functions()) {
       if (!function.type().equals("Rerank")) {
@@ -58,6 +59,7 @@ public final class RerankerParser {
             "rerank function should not have output field, but now is "
                 + function.outputs().size());
       }
+      rejectFieldScore(function.params());
       if (name(function).equals(BoostParser.NAME)) {
         continue;
       }
@@ -69,12 +71,19 @@ public final class RerankerParser {
     return found;
   }
 
+  static void rejectFieldScore(Map<String, String> params) {
+    if (lowerKeys(params).containsKey("field_score")) {
+      throw DbException.invalid(
+          "field_score is not supported; use the decay reranker to rank by the value of a field");
+    }
+  }
+
   /// Returns the `reranker` parameter in lower case. Its key is case-insensitive too.
   static String name(FunctionScore.Function function) {
     return lowerKeys(function.params()).getOrDefault("reranker", "").toLowerCase(Locale.ROOT);
   }
 
-  private static Map<String, String> lowerKeys(Map<String, String> params) {
+  static Map<String, String> lowerKeys(Map<String, String> params) {
     Map<String, String> lower = new TreeMap<>();
     params.forEach((key, value) -> lower.put(key.toLowerCase(Locale.ROOT), value));
     return lower;
@@ -207,7 +216,7 @@ public final class RerankerParser {
         field,
         curve,
         new DecayScorer.Shape(origin, scale, offset, decay),
-        flag(params, "norm_score"),
+        flag(params, "norm_score", /* defaultValue= */ false),
         mode(params.getOrDefault("score_mode", "max")));
   }
 
@@ -241,8 +250,8 @@ public final class RerankerParser {
     return value;
   }
 
-  private static boolean flag(Map<String, String> params, String key) {
-    String text = params.getOrDefault(key, "false");
+  private static boolean flag(Map<String, String> params, String key, boolean defaultValue) {
+    String text = params.getOrDefault(key, Boolean.toString(defaultValue));
     if (Booleans.parse(text) == null) {
       throw DbException.invalid(key + " params must be true/false, bug got " + text);
     }
@@ -286,7 +295,10 @@ public final class RerankerParser {
           searches,
           weights.size());
     }
-    return new Fusion.Scorer.Weighted(weights, flag(members, "norm_score"));
+    // A search that lacks a row adds 0, which is the worst score only after normalization. As a raw
+    // distance, it is the best.
+    return new Fusion.Scorer.Weighted(
+        weights, flag(members, "norm_score", /* defaultValue= */ true));
   }
 
   private static JsonNode parseArray(String json, String message) {

@@ -50,8 +50,12 @@ function java({uri, needsToken, route, request, typeOf, keyType}) {
   };
   const list = ({annsField, data}) => `List.of(${vectorOf(annsField, data[0])})`;
   const filter = each => (each.filter ? `.filter(${quote(each.filter)})` : '');
-  const ranker = ({k, weights}) =>
-    (weights ? `WeightedRanker.builder().weights(List.of(${weights.map(each => `${each}f`).join(', ')}))` : `RRFRanker.builder().k(${k})`);
+  // The SDK's WeightedRanker cannot turn the normalization off.
+  const ranker = ({k, weights}) => (weights
+    ? '.functionScore(FunctionScore.builder().addFunction(io.milvus.v2.service.collection.request.CreateCollectionReq.Function.builder()\n'
+      + '            .name("weighted").functionType(io.milvus.common.clientenum.FunctionType.RERANK).param("reranker", "weighted")\n'
+      + `            .param("weights", "[${weights.join(', ')}]").param("norm_score", "false").build()).build())`
+    : `.ranker(io.milvus.v2.service.vector.request.ranker.RRFRanker.builder().k(${k}).build())`);
   const outputs = `(List.of(${names(request.outputFields)}))`;
   const [type, method, members] = route === 'entities/search' ? ['SearchReq', 'search', [
     request.ids ? `.ids(List.of(${keyType === 'Int64' ? `${request.ids[0]}L` : quote(request.ids[0])}))` : `.data(${list(request)})`,
@@ -60,7 +64,7 @@ function java({uri, needsToken, route, request, typeOf, keyType}) {
     '.searchRequests(List.of(',
     ...request.search.map((each, i) => `    AnnSearchReq.builder().vectors(${list(each)}).vectorFieldName(${quote(each.annsField)})`
       + `${filter(each)}.limit(${each.limit}).build()${i < request.search.length - 1 ? ',' : '))'}`),
-    `.ranker(io.milvus.v2.service.vector.request.ranker.${ranker(request.rerank.params)}.build())`, `.outFields${outputs}`,
+    ranker(request.rerank.params), `.outFields${outputs}`,
   ]];
   return `import io.milvus.v2.client.*;
 import io.milvus.v2.common.ConsistencyLevel;

@@ -39,7 +39,7 @@ function fuse({fields, functions, indexes}, searches, {query, filter, limit}) {
   if (!fusesScores) return {search: limited(searches, MIN_CANDIDATES), rerank: {strategy: 'rrf', params: {k: 1}}};
   const phrase = `phrase_match(text, ${JSON.stringify(query)})`;
   const phraseSearch = {...searches[1], filter: filter.trim() ? `(${filter}) and ${phrase}` : phrase};
-  return {search: limited([...searches, phraseSearch], MIN_WEIGHTED_CANDIDATES), rerank: {strategy: 'weighted', params: {weights}}};
+  return {search: limited([...searches, phraseSearch], MIN_WEIGHTED_CANDIDATES), rerank: {strategy: 'weighted', params: {weights, norm_score: false}}};
 }
 
 /** Returns the same request as `elanus search` (SearchCommand) sends, so that both rank alike. */
