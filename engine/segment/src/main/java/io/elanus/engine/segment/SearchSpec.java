@@ -40,12 +40,11 @@ public final class SearchSpec {
   ///
   /// @param k the number of hits to retrieve
   /// @param exhaustive whether approximate indexes are bypassed
-  /// @param pageSize see [SearchParams#pageSize]
   /// @param minK see [#minK]
   /// @param effortFactor see [SearchParams#withEffortFactor]
-  private record Limits(int k, boolean exhaustive, int pageSize, int minK, float effortFactor) {
-    Limits(int k, boolean exhaustive, int pageSize, float effortFactor) {
-      this(k, exhaustive, pageSize, /* minK= */ 0, effortFactor);
+  private record Limits(int k, boolean exhaustive, int minK, float effortFactor) {
+    Limits(int k, boolean exhaustive, float effortFactor) {
+      this(k, exhaustive, /* minK= */ 0, effortFactor);
     }
   }
 
@@ -63,7 +62,7 @@ public final class SearchSpec {
         field,
         metric,
         queries,
-        new Limits(k, /* exhaustive= */ false, /* pageSize= */ 0, /* effortFactor= */ 1),
+        new Limits(k, /* exhaustive= */ false, /* effortFactor= */ 1),
         params,
         DataType.FLOAT_VECTOR,
         null);
@@ -92,7 +91,7 @@ public final class SearchSpec {
         field,
         metric,
         queries,
-        new Limits(newK, limits.exhaustive, /* pageSize= */ 0, limits.effortFactor),
+        new Limits(newK, limits.exhaustive, limits.effortFactor),
         params,
         elementType,
         elementFilter);
@@ -104,8 +103,7 @@ public final class SearchSpec {
   ///
   /// @param minK 0 to leave the codes unused
   public SearchSpec withKBetween(int minK, int maxK) {
-    Limits window =
-        new Limits(maxK, limits.exhaustive, /* pageSize= */ 0, minK, limits.effortFactor);
+    Limits window = new Limits(maxK, limits.exhaustive, minK, limits.effortFactor);
     return new SearchSpec(field, metric, queries, window, params, elementType, elementFilter);
   }
 
@@ -114,23 +112,15 @@ public final class SearchSpec {
     return limits.minK;
   }
 
-  /// Returns a copy for an offset page that consists of the last `pageSize` of the `k` hits.
-  public SearchSpec withPageSize(int pageSize) {
-    Limits page = new Limits(limits.k, limits.exhaustive, pageSize, limits.effortFactor);
-    return new SearchSpec(field, metric, queries, page, params, elementType, elementFilter);
-  }
-
   /// Returns a copy whose effort is [corrected][SearchParams#withEffortFactor] by `factor`.
   public SearchSpec withEffortFactor(float factor) {
-    Limits corrected =
-        new Limits(limits.k, limits.exhaustive, limits.pageSize, limits.minK, factor);
+    Limits corrected = new Limits(limits.k, limits.exhaustive, limits.minK, factor);
     return new SearchSpec(field, metric, queries, corrected, params, elementType, elementFilter);
   }
 
   /// Returns a copy that bypasses approximate indexes and computes reproducible scores.
   public SearchSpec exhaustive() {
-    Limits exact =
-        new Limits(limits.k, /* exhaustive= */ true, /* pageSize= */ 0, limits.effortFactor);
+    Limits exact = new Limits(limits.k, /* exhaustive= */ true, limits.effortFactor);
     return new SearchSpec(field, metric, queries, exact, params, elementType, elementFilter);
   }
 
@@ -240,9 +230,7 @@ public final class SearchSpec {
       }
     }
     SearchParams params =
-        IndexParams.parseSearch(type, metric, this.params)
-            .withPageSize(limits.pageSize)
-            .withEffortFactor(limits.effortFactor);
+        IndexParams.parseSearch(type, metric, this.params).withEffortFactor(limits.effortFactor);
     if (limits.exhaustive) {
       params = params.withReproducibleScores();
     }

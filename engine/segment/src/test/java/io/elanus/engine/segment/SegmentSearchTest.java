@@ -139,8 +139,7 @@ class SegmentSearchTest {
 
     assertThat(effortOf(literal.withEffortFactor(64))).isZero();
     assertThat(effortOf(aimed.withEffortFactor(64))).isInfinite();
-    assertThat(effortOf(aimed.withEffortFactor(4).withK(20).withPageSize(5)))
-        .isEqualTo(4 * effortOf(aimed));
+    assertThat(effortOf(aimed.withEffortFactor(4).withK(20))).isEqualTo(4 * effortOf(aimed));
   }
 
   private static float effortOf(SearchSpec spec) {

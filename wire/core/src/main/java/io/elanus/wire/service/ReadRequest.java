@@ -159,8 +159,7 @@ public sealed interface ReadRequest {
     /// @param exhaustive whether the search is exact regardless of the index
     /// @param slice null to search all rows. A search of a slice measures recall, so it tolerates a
     ///   compaction after its read timestamp.
-    /// @param pageSize the limit of a search that has an offset, which [Target#k] includes; 0
-    ///   without an offset
+    /// @param pageSize ignored and 0; it remains because the format of the calls is frozen
     /// @param effort a factor from 1/64 to 64 by which a dense index divides the miss rate that its
     ///   recall target allows. At 64, it scans all rows.
     public record InternalOptions(
@@ -176,10 +175,6 @@ public sealed interface ReadRequest {
 
       public InternalOptions withSlice(int index, int count) {
         return new InternalOptions(exhaustive, new Slice(index, count), pageSize, effort);
-      }
-
-      public InternalOptions withPageSize(int newPageSize) {
-        return new InternalOptions(exhaustive, slice, newPageSize, effort);
       }
 
       public InternalOptions withEffort(double newEffort) {

@@ -17,7 +17,6 @@ import io.elanus.base.schema.MetricType;
 /// @param refineK the multiple of `k` candidates that a quantized index rescores. For MAX_SIM, the
 ///   multiple of `k` neighbors to retrieve per query vector, or 0 to choose adaptively.
 /// @param reproducible whether a scan must compute bit-identical scores in every process
-/// @param pageSize the number of hits that remain after the client's offset, or 0 without one
 /// @param effort the factor by which the search should miss fewer hits than at the default recall
 ///   target, for which `ef` and `nprobe` are only lower bounds; infinite to scan all rows; or
 ///   [#LITERAL]
@@ -30,7 +29,6 @@ public record SearchParams(
     SparseParams sparse,
     MinHashParams minHash,
     boolean reproducible,
-    int pageSize,
     float effort) {
   /// The effort of a search without a recall target, which takes its parameters literally.
   public static final float LITERAL = 0;
@@ -41,9 +39,6 @@ public record SearchParams(
   /// The highest factor by which a proxy corrects the effort. If a search needs that much, the
   /// index says nothing about its hits, so it scans all rows.
   private static final float MAX_CORRECTION = 64;
-
-  private static final int STABLE_PAGES = 20;
-  private static final int MAX_SHARED_DEPTH = 1 << 16;
 
   /// A top-k search with the index's defaults.
   public static final SearchParams DEFAULT =
@@ -66,7 +61,6 @@ public record SearchParams(
         sparse,
         minHash,
         /* reproducible= */ false,
-        /* pageSize= */ 0,
         LITERAL);
   }
 
@@ -77,44 +71,17 @@ public record SearchParams(
 
   public SearchParams withRange(float newRadius, float newRangeFilter) {
     return new SearchParams(
-        ef,
-        nprobe,
-        newRadius,
-        newRangeFilter,
-        refineK,
-        sparse,
-        minHash,
-        reproducible,
-        pageSize,
-        effort);
+        ef, nprobe, newRadius, newRangeFilter, refineK, sparse, minHash, reproducible, effort);
   }
 
   public SearchParams withEf(int newEf) {
     return new SearchParams(
-        newEf,
-        nprobe,
-        radius,
-        rangeFilter,
-        refineK,
-        sparse,
-        minHash,
-        reproducible,
-        pageSize,
-        effort);
+        newEf, nprobe, radius, rangeFilter, refineK, sparse, minHash, reproducible, effort);
   }
 
   public SearchParams withRefineK(float newRefineK) {
     return new SearchParams(
-        ef,
-        nprobe,
-        radius,
-        rangeFilter,
-        newRefineK,
-        sparse,
-        minHash,
-        reproducible,
-        pageSize,
-        effort);
+        ef, nprobe, radius, rangeFilter, newRefineK, sparse, minHash, reproducible, effort);
   }
 
   public SearchParams withReproducibleScores() {
@@ -127,36 +94,12 @@ public record SearchParams(
         sparse,
         minHash,
         /* reproducible= */ true,
-        pageSize,
-        effort);
-  }
-
-  public SearchParams withPageSize(int newPageSize) {
-    return new SearchParams(
-        ef,
-        nprobe,
-        radius,
-        rangeFilter,
-        refineK,
-        sparse,
-        minHash,
-        reproducible,
-        newPageSize,
         effort);
   }
 
   public SearchParams withEffort(float newEffort) {
     return new SearchParams(
-        ef,
-        nprobe,
-        radius,
-        rangeFilter,
-        refineK,
-        sparse,
-        minHash,
-        reproducible,
-        pageSize,
-        newEffort);
+        ef, nprobe, radius, rangeFilter, refineK, sparse, minHash, reproducible, newEffort);
   }
 
   /// Returns a copy whose effort is multiplied by the proxy's correction. A search without a recall
@@ -169,17 +112,6 @@ public record SearchParams(
 
   public boolean hasTarget() {
     return effort != LITERAL;
-  }
-
-  /// Returns the number of hits for which a search for `k` has to work. Offset pages fit together
-  /// only if they have the same candidates, so pages 2 to 20 count as the 20th, pages 21 to 400 as
-  /// the 400th, and so on, up to 65,536 hits.
-  public int depthOf(int k) {
-    long depth = pageSize == 0 ? k : pageSize;
-    while (depth < k) {
-      depth *= STABLE_PAGES;
-    }
-    return (int) Math.min(depth, Math.max(k, MAX_SHARED_DEPTH));
   }
 
   public boolean isRange() {

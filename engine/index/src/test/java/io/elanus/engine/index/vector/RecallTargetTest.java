@@ -22,11 +22,9 @@ import java.nio.channels.Channels;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -149,7 +147,7 @@ class RecallTargetTest {
   @Tag("full")
   @ParameterizedTest
   @EnumSource(names = {"HNSW", "IVF_FLAT"})
-  void rangesAndPagesMeetTheTargetWithoutCodes(IndexType type) {
+  void rangesMeetTheTargetWithoutCodes(IndexType type) {
     int depth = 30 * K;
     int queryCount = 10;
     Column queries = shortVectors(/* seed= */ 2, queryCount);
@@ -158,59 +156,15 @@ class RecallTargetTest {
     TopK exact = new TopK();
     TopK out = new TopK();
     long inRange = 0;
-    long inPages = 0;
 
     for (int query = 0; query < queryCount; query++) {
       index.exhaustive().search(queries, query, depth + 1, SearchParams.DEFAULT, null, exact);
       SearchParams outerHalf = params.withRange(exact.scoreAt(depth), exact.scoreAt(depth / 2));
       index.search(queries, query, depth, outerHalf, null, out);
       inRange += out.size();
-      Set<Integer> paged = new HashSet<>();
-      for (int offset = 0; offset < depth; offset += K) {
-        index.search(
-            queries, query, offset + K, params.withPageSize(offset == 0 ? 0 : K), null, out);
-        paged.addAll(TestVectors.rowsOf(out).subList(offset, offset + K));
-      }
-      inPages += TestVectors.rowsOf(exact).stream().filter(paged::contains).count();
     }
 
-    assertThat(inPages / (double) (queryCount * depth)).isGreaterThan(0.98);
     assertThat(inRange / (queryCount * depth / 2.0)).isGreaterThan(0.97);
-  }
-
-  /// A low effort makes the first page miss rows that the later ones find.
-  @Tag("full")
-  @ParameterizedTest
-  @EnumSource(names = {"HNSW", "IVF_FLAT"})
-  void pagesWithoutCodesRepeatNoRow(IndexType type) {
-    int queryCount = 20;
-    Column queries = shortVectors(/* seed= */ 2, queryCount);
-    VectorIndex index = buildWithoutCodes(type, MetricType.L2);
-    SearchParams params = SearchParams.DEFAULT.withEffort(0.3f);
-    TopK out = new TopK();
-
-    for (int query = 0; query < queryCount; query++) {
-      List<Integer> paged = new ArrayList<>();
-      for (int offset = 0; offset < 20 * K; offset += K) {
-        index.search(
-            queries, query, offset + K, params.withPageSize(offset == 0 ? 0 : K), null, out);
-        paged.addAll(TestVectors.rowsOf(out).subList(offset, offset + K));
-      }
-      assertThat(paged).doesNotHaveDuplicates();
-    }
-  }
-
-  /// Every row has the same product with the zero vector, and the first page sees only some.
-  @Tag("full")
-  @Test
-  void laterPagesKeepTheRowsThatTieWithTheFirst() {
-    VectorIndex index = buildWithoutCodes(IndexType.HNSW, MetricType.IP);
-    SearchParams page = SearchParams.DEFAULT.withEffort(1).withPageSize(K);
-    TopK out = new TopK();
-
-    index.search(TestVectors.column(new float[31]), 0, 100 * K, page, null, out);
-
-    assertThat(TestVectors.rowsOf(out)).hasSize(100 * K).doesNotHaveDuplicates();
   }
 
   @Tag("full")
@@ -242,8 +196,7 @@ class RecallTargetTest {
     for (int query = 0; query < QUERIES; query++) {
       List<Integer> paged = new ArrayList<>();
       for (int offset = 0; offset < limit; offset += pageSize) {
-        SearchParams page = params.withPageSize(offset == 0 ? 0 : pageSize);
-        index.search(queries, query, offset + pageSize, page, null, out);
+        index.search(queries, query, offset + pageSize, params, null, out);
         paged.addAll(TestVectors.rowsOf(out).subList(offset, offset + pageSize));
       }
       index.search(queries, query, limit, params, null, out);

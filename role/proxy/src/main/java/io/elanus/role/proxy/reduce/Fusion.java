@@ -1,7 +1,6 @@
 package io.elanus.role.proxy.reduce;
 
 import io.elanus.base.column.Column;
-import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
@@ -9,7 +8,6 @@ import io.elanus.base.schema.MetricType;
 import io.elanus.base.schema.Scores;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.eval.GroupKey;
-import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -82,11 +80,6 @@ public final class Fusion {
     public static Input of(RankedRows hits, MetricType metric, boolean elementLevel) {
       return new Input(hits, metric, elementLevel ? hits.column(CollectionSchema.ELEMENT) : null);
     }
-
-    private Object identity(int row) {
-      Object key = hits.keys().keyAt(row);
-      return elements == null ? key : List.of(key, elements.integerAt(row));
-    }
   }
 
   /// A hit with its accumulated score. `source` is the index of the first search that found it, and
@@ -151,7 +144,9 @@ public final class Fusion {
         for (int rank = 0; rank < count; rank++) {
           int row = start[s] + rank;
           int source = s;
-          Entry entry = entries.computeIfAbsent(input.identity(row), key -> new Entry(source, row));
+          Entry entry =
+              entries.computeIfAbsent(
+                  input.hits().identityAt(row, input.elements()), key -> new Entry(source, row));
           float score = input.hits().scores()[row];
           entry.add(contribution(scorer, s, rank, score, input.metric(), mixed));
         }
@@ -179,7 +174,7 @@ public final class Fusion {
       counts[query] = kept.size();
       WorkScope.release(ENTRY_BYTES * entries.size());
     }
-    return result(searches, references, scores, counts, keys);
+    return result(searches, references, scores, counts);
   }
 
   static <T> List<T> slice(List<T> ranked, int offset, int limit) {
@@ -207,37 +202,13 @@ public final class Fusion {
   }
 
   private static RankedRows result(
-      List<Input> searches,
-      RowReferences references,
-      List<Double> scores,
-      int[] counts,
-      List<PrimaryKeys> keys) {
+      List<Input> searches, RowReferences references, List<Double> scores, int[] counts) {
     float[] values = new float[scores.size()];
     for (int i = 0; i < values.length; i++) {
       values[i] = Scores.saturate(scores.get(i));
     }
-    return new RankedRows(counts, references.keys(keys), values, fields(searches, references));
-  }
-
-  /// Collapses two levels of indirection: a fused hit refers to a merged hit, which refers to a row
-  /// of a shard response.
-  private static RankedRows.Source fields(List<Input> searches, RowReferences references) {
-    List<ColumnBatch> batches = new ArrayList<>();
-    List<ReadResponse.Cost> origins = new ArrayList<>();
-    int[] firstBatch = new int[searches.size()];
-    for (int s = 0; s < searches.size(); s++) {
-      firstBatch[s] = batches.size();
-      batches.addAll(searches.get(s).hits().source().fields());
-      origins.addAll(searches.get(s).hits().source().origins());
-    }
-    RowReferences direct = new RowReferences(references.size());
-    for (int i = 0; i < references.size(); i++) {
-      int search = references.sourceAt(i);
-      RowReferences inner = searches.get(search).hits().source().references();
-      int row = references.rowAt(i);
-      direct.add(firstBatch[search] + inner.sourceAt(row), inner.rowAt(row));
-    }
-    return new RankedRows.Source(direct, batches, origins);
+    return RankedRows.gather(
+        searches.stream().map(Input::hits).toList(), references, counts, values);
   }
 
   /// Returns whether some searches use a distance and others a similarity.

@@ -8,6 +8,7 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.work.WorkScope;
 import io.elanus.wire.service.ReadResponse;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
@@ -58,17 +59,39 @@ public record RankedRows(int[] counts, PrimaryKeys keys, float[] scores, Source 
       return deferred != null && deferred.fields.getFirst().column(field) != null ? deferred : this;
     }
 
-    List<ReadResponse.Cost> origins() {
-      return origins;
-    }
-
-    RowReferences references() {
-      return references;
-    }
-
     List<ColumnBatch> fields() {
       return fields;
     }
+  }
+
+  /// Returns the hits of `results` that `chosen` refers to, divided among the queries by `counts`.
+  /// Collapses two levels of indirection: each refers to a merged hit, which refers to a row of a
+  /// shard response.
+  static RankedRows gather(
+      List<RankedRows> results, RowReferences chosen, int[] counts, float[] scores) {
+    List<ColumnBatch> batches = new ArrayList<>();
+    List<ReadResponse.Cost> origins = new ArrayList<>();
+    int[] firstBatch = new int[results.size()];
+    for (int i = 0; i < results.size(); i++) {
+      firstBatch[i] = batches.size();
+      batches.addAll(results.get(i).source.fields);
+      origins.addAll(results.get(i).source.origins);
+    }
+    RowReferences direct = new RowReferences(chosen.size());
+    for (int i = 0; i < chosen.size(); i++) {
+      int result = chosen.sourceAt(i);
+      RowReferences inner = results.get(result).source.references;
+      int row = chosen.rowAt(i);
+      direct.add(firstBatch[result] + inner.sourceAt(row), inner.rowAt(row));
+    }
+    PrimaryKeys keys = chosen.keys(results.stream().map(RankedRows::keys).toList());
+    return new RankedRows(counts, keys, scores, new Source(direct, batches, origins));
+  }
+
+  /// Returns what tells a hit from the others: its key and, given `elements`, its element index.
+  Object identityAt(int row, @Nullable Column elements) {
+    Object key = keys.keyAt(row);
+    return elements == null ? key : List.of(key, elements.integerAt(row));
   }
 
   /// Returns the same hits in the same order with different scores.

@@ -2,6 +2,7 @@ package io.elanus.role.proxy.search;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -23,6 +24,11 @@ import org.jspecify.annotations.Nullable;
 record GroupPlan(GroupKey key, int size) {
   /// The heap for a string in a list, without its characters.
   private static final int STEP_BYTES = 56;
+
+  /// Returns the fields that define the groups.
+  List<FieldId> fieldIds() {
+    return key.fields().stream().map(FieldSchema::id).toList();
+  }
 
   /// Returns the heap of the JSON path, whose length the client chooses.
   long heapBytes() {

@@ -3,7 +3,6 @@ package io.elanus.role.proxy.search;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.VChannel;
-import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.read.ReadStepRunner;
@@ -18,8 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Executes a grouping search in up to two rounds. The first round retrieves the best hit of each
 /// group and selects the top groups. If the group size exceeds one, a second round retrieves the
@@ -29,10 +26,12 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe.
 final class GroupingSearchExecutor {
   private final ShardSearcher shards;
+  private final PageSearcher pages;
   private final ReadStepRunner steps;
 
   GroupingSearchExecutor(ShardSearcher shards, ReadStepRunner steps) {
     this.shards = shards;
+    this.pages = new PageSearcher(shards, steps);
     this.steps = steps;
   }
 
@@ -43,68 +42,41 @@ final class GroupingSearchExecutor {
       GroupPlan grouping,
       List<FieldId> outputs,
       ReadRequest.Guarantee guarantee) {
-    List<FieldId> keyFields = grouping.key().fields().stream().map(FieldSchema::id).toList();
+    List<FieldId> keyFields = grouping.fieldIds();
     List<FieldId> allFields = new ArrayList<>(outputs);
     keyFields.stream().filter(field -> !allFields.contains(field)).forEach(allFields::add);
     // With one hit per group, the first round is the last and must fetch the output fields.
     boolean single = grouping.size() == 1;
-    return shards
-        .search(
-            context,
-            collection,
-            plan,
-            single ? allFields : keyFields,
-            shard -> guarantee,
-            grouping.bestHitPerGroup())
-        .thenCompose(responses ->
-            reduce(context, collection, responses, () -> selectGroups(plan, grouping, responses)))
+    return pages
+        .search(context, collection, plan, single ? allFields : keyFields, guarantee)
         .thenCompose(firstRound -> {
-          ReadRequest.Groups winners = firstRound.winners();
-          if (winners == null) {
-            return CompletableFuture.completedFuture(firstRound.best());
+          ReducedHits best = firstRound.merged();
+          int winners = best.hits().scores().length;
+          if (single || winners == 0) {
+            return CompletableFuture.completedFuture(best);
           }
-          return shards
-              .search(
-                  context,
-                  collection,
-                  plan,
-                  allFields,
-                  shard ->
-                      new ReadRequest.Guarantee(
-                          guarantee.guaranteeTs(), firstRound.readTimestamps().get(shard)),
-                  grouping.hitsOfGroups(winners))
-              .thenCompose(members ->
-                  reduce(
+          Map<VChannel, HybridTs> readTimestamps =
+              ShardReader.readTimestamps(firstRound.responses());
+          return steps
+              .merge(context, collection, winners, () -> groupsOf(best.hits(), grouping))
+              .thenCompose(groups ->
+                  shards.search(
                       context,
                       collection,
-                      members,
-                      () -> merge(plan, grouping, members, grouping.size(), /* offset= */ 0)))
-              .thenApply(filled -> filled.plusWork(firstRound.best().stats().work()));
+                      plan,
+                      allFields,
+                      shard ->
+                          new ReadRequest.Guarantee(
+                              guarantee.guaranteeTs(), readTimestamps.get(shard)),
+                      grouping.hitsOfGroups(groups)))
+              .thenCompose(members ->
+                  steps.merge(
+                      context,
+                      collection,
+                      SearchReduce.count(members.hits()),
+                      () -> merge(plan, grouping, members)))
+              .thenApply(filled -> filled.plusWork(best.stats().work()));
         });
-  }
-
-  /// The result of the first round; `winners` is null if no second one is needed.
-  private record FirstRound(
-      ReducedHits best,
-      ReadRequest.@Nullable Groups winners,
-      Map<VChannel, HybridTs> readTimestamps) {}
-
-  private static FirstRound selectGroups(
-      SearchPlan plan, GroupPlan grouping, ShardSearcher.Responses responses) {
-    ReducedHits best = merge(plan, grouping, responses, /* size= */ 1, plan.window().offset());
-    boolean isComplete = grouping.size() == 1 || best.hits().scores().length == 0;
-    return new FirstRound(
-        best,
-        isComplete ? null : groupsOf(best.hits(), grouping),
-        ShardReader.readTimestamps(responses.hits()));
-  }
-
-  private <T> CompletableFuture<T> reduce(
-      CallContext context,
-      CachedCollection collection,
-      ShardSearcher.Responses responses,
-      Supplier<T> step) {
-    return steps.merge(context, collection, SearchReduce.count(responses.hits()), step);
   }
 
   /// Returns the group-by values of `hits`, which tell the shards the winning groups of each query.
@@ -115,18 +87,14 @@ final class GroupingSearchExecutor {
   }
 
   private static ReducedHits merge(
-      SearchPlan plan,
-      GroupPlan grouping,
-      ShardSearcher.Responses responses,
-      int size,
-      int offset) {
+      SearchPlan plan, GroupPlan grouping, ShardSearcher.Responses responses) {
     RankedRows hits =
         GroupReduce.merge(
             responses.hits(),
             responses.metric(),
             plan.nq(),
             grouping.key(),
-            new GroupReduce.Page(size, offset, plan.window().topK()));
+            new GroupReduce.Page(grouping.size(), /* offset= */ 0, plan.window().topK()));
     return responses.toReducedHits(hits);
   }
 }

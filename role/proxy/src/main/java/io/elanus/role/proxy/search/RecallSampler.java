@@ -27,6 +27,7 @@ import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.role.proxy.search.EffortController.Group;
 import io.elanus.role.proxy.search.EffortController.Measurement;
 import io.elanus.role.proxy.search.EffortController.Urgency;
+import io.elanus.wire.access.Caller;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.IndexVersions;
 import io.elanus.wire.service.CallContext;
@@ -107,6 +108,7 @@ public final class RecallSampler {
   private final long maxQueuedBytes;
   private final MeterRegistry registry;
   private final EffortController efforts;
+  private final PageEfforts pages = new PageEfforts();
 
   /// In the order of their turns.
   @GuardedBy("this")
@@ -194,11 +196,16 @@ public final class RecallSampler {
     this.nextHighNanos = nextStepNanos;
   }
 
-  /// Returns `plan` with the current effort of its group. An iterator is exact and needs none.
+  /// Returns `plan` with the current effort of its group, or with that of its first page. An
+  /// iterator is exact and needs none.
   SearchPlan withEffort(CallContext context, CachedCollection collection, SearchPlan plan) {
-    return efforts.isNeutral() || plan.options().iterating()
-        ? plan
-        : plan.withEffort(efforts.effortOf(Group.of(context.caller(), collection, plan)));
+    if (plan.options().iterating()) {
+      return plan;
+    }
+    Caller caller = context.caller();
+    double current = efforts.isNeutral() ? 1 : efforts.effortOf(Group.of(caller, collection, plan));
+    return plan.withEffort(
+        pages.effortOf(caller.user(), collection.id(), plan, current, clock.nanoTime()));
   }
 
   /// Notes a successful search, and starts a step if one is due. Does not wait for the step.

@@ -3,10 +3,8 @@ package io.elanus.role.proxy.search;
 import io.elanus.base.id.FieldId;
 import io.elanus.engine.text.function.Bm25Function;
 import io.elanus.role.proxy.cache.CachedCollection;
-import io.elanus.role.proxy.read.ReadStepRunner;
 import io.elanus.role.proxy.read.ReducedHits;
 import io.elanus.role.proxy.read.ShardReader;
-import io.elanus.role.proxy.reduce.SearchReduce;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadRequest;
 import java.util.List;
@@ -21,15 +19,14 @@ final class SearchExecutor {
   /// The initial top-k of a search for all hits with the same score.
   private static final int INITIAL_TIE_DEPTH = 16_384;
 
-  private final ReadStepRunner steps;
-  private final ShardSearcher shards;
+  private final PageSearcher pages;
   private final GroupingSearchExecutor grouped;
   private final Bm25QueryWeighter weights;
 
   SearchExecutor(ShardReader shardReader) {
-    this.steps = shardReader.steps();
-    this.shards = new ShardSearcher(shardReader);
-    this.grouped = new GroupingSearchExecutor(shards, steps);
+    ShardSearcher shards = new ShardSearcher(shardReader);
+    this.pages = new PageSearcher(shards, shardReader.steps());
+    this.grouped = new GroupingSearchExecutor(shards, shardReader.steps());
     this.weights = new Bm25QueryWeighter(shardReader);
   }
 
@@ -58,21 +55,9 @@ final class SearchExecutor {
     if (grouping != null) {
       return grouped.run(context, collection, plan, grouping, outputs, guarantee);
     }
-    return shards
-        .search(context, collection, plan, outputs, shard -> guarantee, /* grouping= */ null)
-        .thenCompose(responses ->
-            steps.merge(
-                context,
-                collection,
-                SearchReduce.count(responses.hits()),
-                () ->
-                    responses.toReducedHits(
-                        SearchReduce.merge(
-                            responses.hits(),
-                            responses.metric(),
-                            plan.nq(),
-                            plan.window().offset(),
-                            plan.window().topK()))));
+    return pages
+        .search(context, collection, plan, outputs, guarantee)
+        .thenApply(PageSearcher.Page::merged);
   }
 
   /// Returns the next page of a v2 iterator. Any other plan is executed as by [#search].

@@ -9,6 +9,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.role.proxy.plan.FilterPlan;
+import io.elanus.role.proxy.reduce.PageReduce;
 import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadRequest.Search.InternalOptions;
@@ -85,6 +86,28 @@ record SearchPlan(
   SearchPlan forReranking() {
     Window whole = new Window(window.depth(), /* offset= */ 0, /* roundDigits= */ -1);
     return new SearchPlan(field, queries, filter, whole, options, iterator, grouping);
+  }
+
+  /// Returns whether the page is cut from several [tiers][PageReduce]. One search suffices for
+  /// sparse vectors, whose ranking is exact. Boosts reorder the hits, so a deeper search does not
+  /// continue a shallower one.
+  boolean hasTiers() {
+    return window.offset > 0
+        && field.type() != DataType.SPARSE_FLOAT_VECTOR
+        && options.boosting == null;
+  }
+
+  /// Returns a copy for the best `depth` hits or groups.
+  SearchPlan forTier(int depth) {
+    Window tier = new Window(depth, /* offset= */ 0, window.roundDigits);
+    return new SearchPlan(field, queries, filter, tier, options, iterator, grouping);
+  }
+
+  /// Returns the number of hits or groups per query that the deepest search retrieves.
+  int searchedDepth() {
+    return hasTiers()
+        ? PageReduce.tiers(window.offset, window.topK).getLast().depth()
+        : window.depth();
   }
 
   /// Returns a copy that retrieves `topK` hits for an iterator page.

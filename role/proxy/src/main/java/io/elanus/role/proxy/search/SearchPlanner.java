@@ -115,7 +115,6 @@ public final class SearchPlanner {
     Map<String, String> searchParams = indexParams(params);
     double inherited = RecallTarget.inherited(collection, config.recall().target());
     RecallTarget recall = RecallTarget.resolve(params, searchParams, inherited);
-    int pageSize = window.offset() > 0 && grouping == null ? window.topK() : 0;
     return new SearchPlan(
             field,
             queries,
@@ -127,7 +126,7 @@ public final class SearchPlanner {
                 iterating,
                 RequestParams.getString(params, IndexParamKeys.METRIC_TYPE),
                 searchParams,
-                ReadRequest.Search.InternalOptions.DEFAULT.withPageSize(pageSize),
+                ReadRequest.Search.InternalOptions.DEFAULT,
                 recall,
                 /* boosting= */ null),
             iterator,

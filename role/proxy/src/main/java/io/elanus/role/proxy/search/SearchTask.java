@@ -219,7 +219,7 @@ public final class SearchTask {
       highlights.addFields(fields);
       var counts =
           new Requery.Counts(
-              plan.maxHits(plan.window().depth()) * collection.meta().vchannels().size(),
+              plan.maxHits(plan.searchedDepth()) * collection.meta().vchannels().size(),
               plan.maxHits(plan.window().topK()));
       return new Requery(shardReader, context, collection, plan.options().partitions(), guarantee)
           .run(

@@ -137,8 +137,10 @@ class ReadTasksTest {
 
     ReadRequest.Search read = (ReadRequest.Search) cluster.reads.get(0);
     assertThat(read.filter()).isEqualTo("n > 1");
-    // The top-k of 10 plus the offset of 5.
-    assertThat(read.target().k()).isEqualTo(15);
+    // The search of the first page, and a deeper one that continues it.
+    assertThat(cluster.reads)
+        .extracting(each -> ((ReadRequest.Search) each).target().k())
+        .containsExactly(10, 50);
     assertThat(read.target().queries().rows()).isEqualTo(2);
     assertThat(read.target().queries().floatVectorAt(0)).containsExactly(0, 1);
     assertThat(read.target().queries().floatVectorAt(1)).containsExactly(1, 1);
@@ -147,7 +149,7 @@ class ReadTasksTest {
             Map.entry("ef", "64"),
             Map.entry("elanus.search.recall", "0.97"),
             Map.entry("radius", "\"3\""));
-    assertThat(read.target().options()).isEqualTo(InternalOptions.DEFAULT.withPageSize(10));
+    assertThat(read.target().options()).isEqualTo(InternalOptions.DEFAULT);
     assertThat(read.outputs()).containsExactly(FakeCluster.NUMBER_ID);
     assertThat(read.guarantee().readTs()).isEqualTo(new HybridTs(FakeCluster.FIRST_TS));
   }
@@ -665,6 +667,31 @@ class ReadTasksTest {
             /* keys= */ null,
             /* highlighter= */ null,
             /* buckets= */ null));
+  }
+
+  @Test
+  void rejectsScoreOptionsThatWouldHaveNoEffect() {
+    for (String reranker : List.of("boost", "rrf")) {
+      assertRejected(
+          reranked(function(List.of(), "reranker", reranker, "weight", "2", "field_score", "n")),
+          ErrorCode.PARAMETER_INVALID,
+          "field_score is not supported");
+    }
+    assertRejected(
+        reranked(function(List.of(), "reranker", "boost", "weight", "2", "filters", "n > 1")),
+        ErrorCode.PARAMETER_INVALID,
+        "unknown boost param filters");
+  }
+
+  @Test
+  void weightedFusionNormalizesUnlessToldOtherwise() {
+    cluster.reader = request -> hits(request, keys(1, 2), 1f, 3f);
+    FunctionScore plain = function(List.of(), "reranker", "weighted", "weights", "[1]");
+    FunctionScore raw =
+        function(List.of(), "reranker", "weighted", "weights", "[1]", "norm_score", "false");
+
+    assertThat(reranked(plain).join().scores()).startsWith(0.5f);
+    assertThat(reranked(raw).join().scores()).containsExactly(1f, 3f);
   }
 
   @Test

@@ -473,4 +473,17 @@ class SearchEffortTest {
     // A plain search may be the first page of the others.
     assertThat(search("a", 0)).isEqualTo(key.equals("offset") ? raised : 1);
   }
+
+  @Test
+  void laterPagesKeepTheEffortOfTheirFirstPage() {
+    assertThat(search("a", EASY)).isEqualTo(1);
+
+    run(2, _ -> search("a", HOPELESS));
+
+    assertThat(search("a", HOPELESS)).isEqualTo(64);
+    assertThat(search("a", EASY, "offset", "10")).isEqualTo(1);
+    assertThat(search("a", HARD, "offset", "10")).isEqualTo(64);
+    assertThat(search("a", EASY)).isEqualTo(64);
+    assertThat(search("a", EASY, "offset", "10")).isEqualTo(64);
+  }
 }

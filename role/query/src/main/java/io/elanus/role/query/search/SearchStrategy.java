@@ -76,9 +76,6 @@ public final class SearchStrategy {
     if (options.exhaustive()) {
       spec = spec.exhaustive();
     }
-    if (options.pageSize() > 0 && search.grouping() == null) {
-      spec = spec.withPageSize(options.pageSize());
-    }
     return spec.withEffortFactor((float) options.effort());
   }
 

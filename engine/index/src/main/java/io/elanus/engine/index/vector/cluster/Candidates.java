@@ -39,8 +39,6 @@ final class Candidates {
   /// Rows whose bounds enclose the ceiling are rescored when this many are queued.
   private static final int CEILING_BATCH = 256;
 
-  private static final int[] NO_IDS = {};
-
   private final LongHeap queue = new LongHeap();
   private final IdSet addedOnce = new IdSet();
   private final int[] batch = new int[MAX_BATCH];
@@ -61,11 +59,6 @@ final class Candidates {
   private float radius;
   private float ceiling;
 
-  /// The sorted ids of the first page, if the search [continues][#continueAfter] one.
-  private int[] firstPage = NO_IDS;
-
-  private float firstPageEnd;
-
   /// Sets the vectors that ids refer to, which all have the same type, dimension and metric.
   void setParts(List<VectorRows> newParts, int[] newFirstIds) {
     parts = newParts;
@@ -80,7 +73,6 @@ final class Candidates {
   QueryBatch start(Column vectors, int query, SearchParams newParams, TopK out) {
     queries.set(parts.getFirst(), vectors, query, out);
     params = newParams;
-    firstPage = NO_IDS;
     queue.clear();
     addedOnce.clear();
     queuedAtCeiling = 0;
@@ -91,21 +83,6 @@ final class Candidates {
     boolean isLargerBetter = parts.getFirst().metric().isLargerBetter();
     ceiling = Float.isNaN(inner) ? Float.POSITIVE_INFINITY : isLargerBetter ? inner : -inner;
     return queries;
-  }
-
-  /// Makes the full, finished result `page` the start of this one. Better rows that it has missed
-  /// are dropped, because they would be skipped by the offset, and push its hits into the next
-  /// page.
-  void continueAfter(TopK page) {
-    int[] tied = page.tied();
-    firstPageEnd = page.scoreAt(page.size() - 1);
-    firstPage = new int[page.size() + tied.length];
-    for (int i = 0; i < firstPage.length; i++) {
-      boolean isTied = i >= page.size();
-      firstPage[i] = isTied ? tied[i - page.size()] : page.rowAt(i);
-      queries.out(0).offer(firstPage[i], isTied ? firstPageEnd : page.scoreAt(i));
-    }
-    Arrays.sort(firstPage);
   }
 
   /// Returns the lowest similarity that can still enter the result.
@@ -127,9 +104,7 @@ final class Candidates {
   /// a range search.
   boolean canFillResult() {
     TopK out = queries.out(0);
-    return params.isRange()
-        || out.isFull()
-        || (long) out.size() + queue.size() - firstPage.length >= out.k();
+    return params.isRange() || out.isFull() || (long) out.size() + queue.size() >= out.k();
   }
 
   /// Queues a row unless its bound is below the floor.
@@ -212,25 +187,8 @@ final class Candidates {
   private void score(int part, int size) {
     VectorRows rows = parts.get(part);
     rows.scoreRows(queries.address(0), queries.factor(0), rowIds, size, similarities);
-    int count = firstPage.length == 0 ? size : keepAfterFirstPage(part, size);
     ExactScan.offerGathered(
-        rows, firstIds[part], params, rowIds, similarities, count, queries.out(0));
-  }
-
-  /// Moves the scored rows that belong after the first page to the front, and returns their number.
-  private int keepAfterFirstPage(int part, int size) {
-    VectorRows rows = parts.get(part);
-    int count = 0;
-    for (int i = 0; i < size; i++) {
-      float score = rows.toScore(similarities[i]);
-      boolean isBetter =
-          rows.metric().isLargerBetter() ? score > firstPageEnd : score < firstPageEnd;
-      if (!isBetter && Arrays.binarySearch(firstPage, firstIds[part] + rowIds[i]) < 0) {
-        rowIds[count] = rowIds[i];
-        similarities[count++] = similarities[i];
-      }
-    }
-    return count;
+        rows, firstIds[part], params, rowIds, similarities, size, queries.out(0));
   }
 
   /// Receives the number of a part whose rows are the first `size` of `rowIds`.
@@ -266,7 +224,6 @@ final class Candidates {
   void clear() {
     queries.clear();
     parts = List.of();
-    firstPage = NO_IDS;
   }
 
   long sizeBytes() {

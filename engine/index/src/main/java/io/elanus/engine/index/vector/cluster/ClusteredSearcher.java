@@ -273,13 +273,9 @@ public final class ClusteredSearcher implements AutoCloseable {
     for (Part part : parts) {
       isFixed &= part.index().hasFixedProbes(params);
     }
-    TopK firstPage = isFixed ? null : firstPage(queries, query, k, params);
     out.reset(k, parts.getFirst().index().metric());
     try {
       QueryBatch prepared = scratch.candidates.start(queries, query, params, out);
-      if (firstPage != null) {
-        scratch.candidates.continueAfter(firstPage);
-      }
       start(prepared);
       if (isFixed) {
         probeFixed(k, params);
@@ -297,18 +293,6 @@ public final class ClusteredSearcher implements AutoCloseable {
       Reference.reachabilityFence(this);
     }
     out.finish();
-  }
-
-  /// Repeats the search for the first page, or returns null unless a later one is requested. The
-  /// first page has no offset to reveal that others follow, so it has probed fewer lists than they
-  /// do.
-  private @Nullable TopK firstPage(Column queries, int query, int k, SearchParams params) {
-    if (params.pageSize() == 0 || k % params.pageSize() != 0 || acceptsFew) {
-      return null;
-    }
-    TopK page = new TopK();
-    search(queries, query, params.pageSize(), params.withPageSize(0), page);
-    return page.isFull() ? page : null;
   }
 
   private void start(QueryBatch query) {
@@ -435,10 +419,9 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// Returns the effort of a search: that of its target, but at least the ratio of `ef` to the
   /// larger of 64 and the limit.
   static float effort(int k, SearchParams params) {
-    int limit = params.pageSize() == 0 ? k : params.pageSize();
     float effort = params.hasTarget() ? params.effort() : 1;
     if (params.ef() > 0) {
-      float ratio = (float) Math.max(params.ef(), limit) / Math.max(DEFAULT_EF, limit);
+      float ratio = (float) Math.max(params.ef(), k) / Math.max(DEFAULT_EF, k);
       // Even without a target, a small `ef` counts less, because many applications pass `k`.
       effort = Math.max(ratio, params.hasTarget() ? effort : (float) Math.sqrt(ratio));
     }
@@ -453,7 +436,7 @@ public final class ClusteredSearcher implements AutoCloseable {
     float effort = requested == listCount ? MAX_EFFORT : effort(k, params);
     boolean scansAll = acceptsFew || isCheapToScan || effort == MAX_EFFORT;
     boolean requestsMost = 2L * requested >= listCount;
-    margin = scansAll && requestsMost ? THOROUGH_MARGIN : margin(k, params, effort);
+    margin = scansAll && requestsMost ? THOROUGH_MARGIN : margin(k, effort);
     usesSecondCopies = !scansAll;
     if (scansAll) {
       startRanking(scanners);
@@ -467,7 +450,7 @@ public final class ClusteredSearcher implements AutoCloseable {
     int unguidedRows = 0;
     for (ListScanner[] group : groups) {
       startRanking(group);
-      startStopRule(params.depthOf(k), params.isRange(), effort);
+      startStopRule(k, params.isRange(), effort);
       boolean hasStopped = probeUntilStop((int) ((long) requested * rankedLists / listCount));
       unguidedRows += hasStopped ? scanUnguidedParts(effort) : rowsOf(group);
     }
@@ -503,9 +486,8 @@ public final class ClusteredSearcher implements AutoCloseable {
   }
 
   /// Returns the distance between an estimate and its bound that suits `effort`.
-  private float margin(int k, SearchParams params, float effort) {
-    // A hit that one page loses and the next one finds would shift a row across their boundary.
-    if (acceptsFew || params.pageSize() > 0) {
+  private float margin(int k, float effort) {
+    if (acceptsFew) {
       return RaBitQQuery.SAFE_MARGIN;
     }
     // Hits near the last one are lost most often, and they are a larger share of a short result.

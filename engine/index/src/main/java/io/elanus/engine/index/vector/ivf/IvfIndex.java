@@ -9,7 +9,6 @@ import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.dense.DenseIndex;
 import io.elanus.engine.index.vector.dense.ExactScan;
-import io.elanus.engine.index.vector.dense.OffsetPage;
 import io.elanus.engine.index.vector.dense.QuantizedVectors;
 import io.elanus.engine.index.vector.dense.QueryBatch;
 import io.elanus.engine.index.vector.dense.SearchScratch;
@@ -108,10 +107,6 @@ public final class IvfIndex implements DenseIndex {
   @Override
   public void search(
       Column queries, int query, int k, SearchParams params, @Nullable RowSet filter, TopK out) {
-    if (OffsetPage.appliesTo(rows, params)) {
-      OffsetPage.search(this, queries, query, k, params, filter, out);
-      return;
-    }
     RowSet accepted = filter == null || filter.isFull() ? null : filter;
     rows.checkFilter(filter);
     SearchScratch scratch = SearchScratch.POOL.acquire();

@@ -34,9 +34,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -184,37 +182,6 @@ class ClusteredIndexTest {
                 SearchParams.DEFAULT,
                 null))
         .isGreaterThan(0.97);
-  }
-
-  /// The lists of these rows overlap, so that a longer search finds rows that a shorter one missed.
-  @Test
-  @Tag("full")
-  void offsetPagesRarelyRepeatHits() {
-    SplittableRandom random = new SplittableRandom(1);
-    float[][] rows = new float[LARGE_ROWS][32];
-    for (float[] row : rows) {
-      for (int i = 0; i < row.length; i++) {
-        row[i] = (float) random.nextGaussian() / (2 + i / 4f);
-      }
-    }
-    for (VectorIndex index : List.of(LARGE, build(MetricType.L2, TestVectors.column(rows)))) {
-      for (int pageSize : new int[] {10, 30, 100, 1000}) {
-        int repeated = 0;
-        for (int row = 0; row < 20; row++) {
-          Set<Integer> seen = new HashSet<>();
-          for (int offset = 0; offset < 5 * pageSize; offset += pageSize) {
-            SearchParams page = SearchParams.DEFAULT.withPageSize(offset == 0 ? 0 : pageSize);
-            int end = offset + pageSize;
-            seen.addAll(search(index, row, end, page, null).subList(offset, end));
-          }
-          repeated += 5 * pageSize - seen.size();
-        }
-
-        assertThat(repeated)
-            .as("pages of %d", pageSize)
-            .isLessThanOrEqualTo(20 * 5 * pageSize / 100);
-      }
-    }
   }
 
   /// The filter accepts a few rows near the query, then none for many lists, and then all.

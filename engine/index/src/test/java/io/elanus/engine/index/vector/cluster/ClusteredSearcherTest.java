@@ -18,10 +18,8 @@ import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -209,23 +207,6 @@ class ClusteredSearcherTest {
     TestVectors queries = TestVectors.of(rows).slice(ROWS, ROWS + QUERIES);
     assertThat(TestVectors.recall(index, data, queries, 10, SearchParams.DEFAULT, null))
         .isGreaterThan(0.97);
-  }
-
-  @Test
-  void twentyOffsetPagesRepeatNoHit() {
-    int repeated = 0;
-    TopK out = new TopK();
-    for (int row = 0; row < 20; row++) {
-      Set<Integer> seen = new HashSet<>();
-      for (int offset = 0; offset < 200; offset += 10) {
-        SearchParams page = SearchParams.DEFAULT.withPageSize(offset == 0 ? 0 : 10);
-        INDEX.search(INDEX.vectors(), row, offset + 10, page, null, out);
-        seen.addAll(TestVectors.rowsOf(out).subList(offset, offset + 10));
-      }
-      repeated += 200 - seen.size();
-    }
-
-    assertThat(repeated).isZero();
   }
 
   @Test

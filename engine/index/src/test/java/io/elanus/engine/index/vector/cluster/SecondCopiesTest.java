@@ -152,7 +152,7 @@ class SecondCopiesTest {
     List<SearchParams> kinds =
         List.of(
             SearchParams.DEFAULT,
-            SearchParams.DEFAULT.withPageSize(10),
+            SearchParams.DEFAULT.withEffort(3),
             SearchParams.DEFAULT.withRange(/* newRadius= */ 1000, /* newRangeFilter= */ 130),
             SearchParams.DEFAULT.withEffort(0.1f),
             SearchParams.DEFAULT.withEffort(30));
