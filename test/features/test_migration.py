@@ -324,7 +324,7 @@ def test_a_dynamic_key_that_a_later_field_hides_is_copied(source, server):
     name, client = next(NAMES), MilvusClient(source.uri)
     client.create_collection(name, dimension=2)
     client.insert(name, [{"id": 1, "vector": [1, 0], "x": 5, "y": 6}])
-    client.add_collection_field(name, "x", DataType.INT64, nullable=True)
+    client.add_collection_field(name, "x", DataType.INT64, nullable=True, default_value=7)
     assert "the field hides the key" in server.run("migrate", "--from", source.uri, "--collection", name).stderr
     assert migrate(server, source.uri, name, "--final")["written"] == 0
     assert contents(server, name) == contents(source, name)

@@ -9,6 +9,7 @@ import shutil
 import subprocess
 import threading
 import time
+from pathlib import Path
 
 import pytest
 from pymilvus import MilvusClient
@@ -69,13 +70,25 @@ def test_advice_on_repeating_the_deletes_of_a_lost_delta_log(tmp_path):
         server.rest("entities/delete", collectionName="notes", filter="id > 1")
         flush(server, "notes")
         damage(next(server.data.glob("objects/deltas/*/*/*")))
-        assert "Release and load" in server.run("repair", "--yes").stdout
-        for route in "release", "load":
-            server.rest(f"collections/{route}", collectionName="notes")
+        assert "loaded again" in server.run("repair", "--yes").stdout
         assert keys_of(server, "notes") == [1, 2]
         server.rest("entities/delete", collectionName="notes", filter="id > 1")
         restart(server)
         assert keys_of(server, "notes") == [1]
+
+
+def test_commands_do_not_count_a_part_of_a_collection(tmp_path: Path) -> None:
+    with standalone(tmp_path) as server:
+        create(server, "notes", [1, 2])
+        server.rest("partitions/create", collectionName="notes", partitionName="old")
+        server.rest("entities/insert", collectionName="notes", partitionName="old", data=[{"id": 3, "vector": [1, 0]}])
+        server.rest("partitions/release", collectionName="notes", partitionNames=["old"])
+        assert "elanus load notes" in server.run("query", "notes", "--count", status=1).stderr
+        assert "are released" in server.run("query", "notes").stderr
+        assert [(each["rows"], each["exact"]) for each in server.json("collections")] == [(3, False)]
+        server.run("export", "notes", "--output", tmp_path / "notes.parquet", status=1)
+        server.run("load", "notes")
+        assert server.run("query", "notes", "--count").stdout.strip() == "3"
 
 
 def test_advice_on_a_segment_that_is_put_back_or_migrated_from_a_backup(tmp_path):

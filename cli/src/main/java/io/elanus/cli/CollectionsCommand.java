@@ -73,8 +73,9 @@ final class CollectionsCommand implements Command {
     JsonNode described = collection.client().rest("collections/describe", collection.request());
     String load = described.path("load").asString();
     boolean isLoaded = load.equals("LoadStateLoaded");
-    // A query would reopen every idle collection.
-    boolean isExact = isLoaded && !described.path("closed").asBoolean(false);
+    boolean isPartial = ResultRows.isPartlyLoaded(described);
+    // A query would reopen every idle collection, and omit released partitions.
+    boolean isExact = isLoaded && !isPartial && !described.path("closed").asBoolean(false);
     JsonNode rows =
         isExact
             ? collection
@@ -99,7 +100,9 @@ final class CollectionsCommand implements Command {
             .put("exact", isExact)
             .put(
                 "state",
-                isLoaded ? "loaded" : load.equals("LoadStateLoading") ? "loading" : "not loaded");
+                isLoaded
+                    ? (isPartial ? "partly loaded" : "loaded")
+                    : load.equals("LoadStateLoading") ? "loading" : "not loaded");
     ArrayNode vectors = json.putArray("vectorFields");
     for (JsonNode field : described.path("fields")) {
       if (field.path("type").asString().endsWith("Vector")) {

@@ -65,6 +65,11 @@ final class ResultRows {
     this.fields = described.path("fields").valueStream().toList();
   }
 
+  /// Returns whether reads of the `described` collection succeed, but omit released partitions.
+  static boolean isPartlyLoaded(JsonNode described) {
+    return described.path("partlyLoaded").asBoolean(false);
+  }
+
   List<String> outputs() {
     String chosen = invocation.option("output");
     if (chosen != null) {
@@ -89,9 +94,19 @@ final class ResultRows {
   }
 
   /// Sends a Strong read, for the [#outputs] unless it names others, and adds advice to its errors.
+  /// It does not count a part of the collection.
   JsonNode read(String route, ObjectNode request, String filter) {
     if (!request.has("outputFields")) {
       outputs().forEach(request.putArray("outputFields")::add);
+    }
+    if (isPartlyLoaded(described)) {
+      String problem =
+          "some partitions of %s are released; run '%s' to include their rows"
+              .formatted(collection, LoadCommand.lineFor(collection));
+      if (request.path("outputFields").path(0).asString("").equalsIgnoreCase("count(*)")) {
+        throw new CommandException(problem);
+      }
+      invocation.terminal().note(problem);
     }
     try {
       return collection.client().rest(route, request.put("consistencyLevel", "Strong"));

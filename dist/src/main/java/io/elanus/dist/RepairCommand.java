@@ -97,8 +97,7 @@ final class RepairCommand implements Command {
     if (damaged.stream()
         .anyMatch(file -> isLog(file) || file.path("path").asString().startsWith("deltas/"))) {
       consequences.add(Repair.ROWS_RETURN);
-      consequences.add(
-          "Release and load their collections before you repeat the deletes: loaded segments still hide those rows, also from a delete by filter.");
+      consequences.add("Their collections are loaded again, and cannot be read meanwhile.");
     }
     consequences.add("A file that a snapshot refers to is left until you drop that snapshot.");
     consequences.add(

@@ -1,6 +1,7 @@
 package io.elanus.base.schema;
 
 import io.elanus.base.id.FieldId;
+import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// @param elementType the element type of an ARRAY or ARRAY_OF_VECTOR field, otherwise null
 /// @param flags the field's roles and nullability
 /// @param typeParams the client's unparsed parameters (see [TypeParamKeys]) and the internal
-///   entries behind [#files] and [#formerFunction]
+///   entries behind [#files], [#formerFunction] and [#dynamicKeyZone]
 /// @param defaultValue replaces missing and null values on insert; null if there is none
 public record FieldSchema(
     FieldId id,
@@ -31,6 +32,7 @@ public record FieldSchema(
 
   private static final String FILE_RESOURCE_PREFIX = "file_resource/";
   private static final String FORMER_FUNCTION_PREFIX = "former_function/";
+  private static final String DYNAMIC_KEY_ZONE = "elanus.dynamicKeyZone";
   private static final String FORMER_INPUT = FORMER_FUNCTION_PREFIX + "input";
   private static final String FORMER_PARAM_PREFIX = FORMER_FUNCTION_PREFIX + "param/";
 
@@ -211,10 +213,30 @@ public record FieldSchema(
     return withTypeParams(params);
   }
 
+  /// Returns whether the rows that predate this field show the value of their dynamic key of the
+  /// same name, instead of null. Since cluster version 8.
+  public boolean adoptsDynamicKey() {
+    return typeParams.containsKey(DYNAMIC_KEY_ZONE);
+  }
+
+  /// Returns the time zone of adopted timestamps without an offset, which is the one that the
+  /// collection had when the field was added.
+  public ZoneId dynamicKeyZone() {
+    return ZoneId.of(typeParams.getOrDefault(DYNAMIC_KEY_ZONE, "UTC"));
+  }
+
+  /// Returns a copy that [#adoptsDynamicKey].
+  public FieldSchema adoptingDynamicKey(ZoneId zone) {
+    Map<String, String> params = new TreeMap<>(typeParams);
+    params.put(DYNAMIC_KEY_ZONE, zone.getId());
+    return withTypeParams(params);
+  }
+
   /// Returns a mutable copy of the type parameters without the internal entries.
   public Map<String, String> clientParams() {
     Map<String, String> params = paramsWithout(FILE_RESOURCE_PREFIX);
     params.keySet().removeIf(key -> key.startsWith(FORMER_FUNCTION_PREFIX));
+    params.remove(DYNAMIC_KEY_ZONE);
     return params;
   }
 

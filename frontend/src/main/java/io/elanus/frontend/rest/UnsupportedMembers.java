@@ -1,13 +1,14 @@
 package io.elanus.frontend.rest;
 
+import io.elanus.role.proxy.validation.UnknownOptions;
 import io.elanus.role.proxy.validation.UnsupportedFeature;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import tools.jackson.databind.JsonNode;
 
-/// Rejects the members of a REST request that ask for an [UnsupportedFeature]. Other unknown
-/// members are ignored.
+/// Rejects the members of a REST request that ask for an [UnsupportedFeature], and options of
+/// Elanus outside the parameters and properties that take them.
 ///
 /// Thread-safe.
 final class UnsupportedMembers {
@@ -35,7 +36,17 @@ final class UnsupportedMembers {
 
   /// The members that can contain such members. Rows and properties have the client's own keys.
   private static final List<String> CONTAINERS =
-      List.of("schema", "fields", "structFields", "outputField", "search");
+      List.of(
+          "schema",
+          "fields",
+          "structFields",
+          "outputField",
+          "search",
+          "function",
+          "functions",
+          "functionScore",
+          "rerank",
+          "indexParams");
 
   private UnsupportedMembers() {}
 
@@ -50,6 +61,9 @@ final class UnsupportedMembers {
       UnsupportedFeature feature = FEATURES.get(name.replace("_", "").toLowerCase(Locale.ROOT));
       if (feature != null && isSet(member.getValue())) {
         throw feature.rejection(name);
+      }
+      if (UnknownOptions.isOwnKey(name) && isSet(member.getValue())) {
+        throw new UnknownOptions.Unknown(UnknownOptions.Place.OTHER, name, "").rejection();
       }
       if (CONTAINERS.contains(name)) {
         check(member.getValue());

@@ -110,9 +110,7 @@ class RequestFieldsTest {
       LoadPartitionsRequest.refresh
 
       # It only tunes cost or layout.
-      LoadCollectionRequest.load_params
       LoadCollectionRequest.skip_load_dynamic_field
-      LoadPartitionsRequest.load_params
       LoadPartitionsRequest.skip_load_dynamic_field
       ManualCompactionRequest.channel
       ManualCompactionRequest.l0Compaction

@@ -8,6 +8,7 @@ import io.elanus.frontend.grpc.ProxyInfo;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.validation.UnknownOptions;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.proto.common.LoadState;
 import io.elanus.wire.proto.milvus.*;
@@ -17,6 +18,7 @@ import io.elanus.wire.proto.milvus.GetLoadingProgressRequest;
 import io.elanus.wire.proto.milvus.GetLoadingProgressResponse;
 import io.elanus.wire.proto.milvus.GetReplicasRequest;
 import io.elanus.wire.proto.milvus.GetReplicasResponse;
+import io.elanus.wire.proto.milvus.LoadCollectionRequest;
 import io.elanus.wire.proto.milvus.LoadPartitionsRequest;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.ReplicaInfo;
@@ -43,16 +45,7 @@ final class LoadCalls {
   }
 
   void register(RpcRegistry rpcs) {
-    rpcs.ddl(
-        MilvusServiceGrpc.getLoadCollectionMethod(),
-        request ->
-            new DdlRequest.Load(
-                CallContextInterceptor.database(request.getDbName()),
-                request.getCollectionName(),
-                List.of(),
-                request.getReplicaNumber(),
-                List.copyOf(request.getResourceGroupsList()),
-                List.copyOf(request.getLoadFieldsList())));
+    rpcs.ddl(MilvusServiceGrpc.getLoadCollectionMethod(), LoadCalls::toLoadCollection);
     rpcs.ddl(MilvusServiceGrpc.getLoadPartitionsMethod(), LoadCalls::toLoadPartitions);
     rpcs.ddl(
         MilvusServiceGrpc.getReleaseCollectionMethod(),
@@ -67,7 +60,19 @@ final class LoadCalls {
     rpcs.call(MilvusServiceGrpc.getGetReplicasMethod(), this::replicas);
   }
 
+  private static DdlRequest toLoadCollection(LoadCollectionRequest request) {
+    UnknownOptions.check(UnknownOptions.Place.OTHER, request.getLoadParamsMap());
+    return new DdlRequest.Load(
+        CallContextInterceptor.database(request.getDbName()),
+        request.getCollectionName(),
+        List.of(),
+        request.getReplicaNumber(),
+        List.copyOf(request.getResourceGroupsList()),
+        List.copyOf(request.getLoadFieldsList()));
+  }
+
   private static DdlRequest toLoadPartitions(LoadPartitionsRequest request) {
+    UnknownOptions.check(UnknownOptions.Place.OTHER, request.getLoadParamsMap());
     if (request.getPartitionNamesCount() == 0) {
       throw DbException.invalid("due to no partition specified");
     }

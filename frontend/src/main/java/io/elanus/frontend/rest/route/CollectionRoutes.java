@@ -13,12 +13,14 @@ import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.QueryCoordService;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -208,6 +210,11 @@ final class CollectionRoutes {
           "metricType", status.index().userParams().getOrDefault(IndexParamKeys.METRIC_TYPE, ""));
     }
     out.put("load", LoadRoutes.stateName(load.state()));
+    if (load.state() == QueryCoordService.LoadState.LOADED
+        && !Set.copyOf(load.loadedPartitions())
+            .containsAll(meta.partitions().stream().map(PartitionMeta::id).toList())) {
+      out.put("partlyLoaded", true);
+    }
     if (load.closed()) {
       out.put("closed", true);
     }

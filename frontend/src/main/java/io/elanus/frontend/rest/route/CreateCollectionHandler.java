@@ -14,6 +14,7 @@ import io.elanus.frontend.rest.convert.RestReadOptions;
 import io.elanus.frontend.rest.convert.RestSchemas;
 import io.elanus.role.proxy.api.DdlDescriptor;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.validation.UnknownOptions;
 import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.meta.WritePolicy;
@@ -102,7 +103,16 @@ final class CreateCollectionHandler implements RouteHandler {
     ObjectNode params = JsonMembers.getObjectOrEmpty(call.body(), "params");
     Map<String, String> properties =
         new TreeMap<>(JsonMembers.getProperties(call.body(), "properties"));
-    UnsupportedOptionValidator.check(JsonMembers.getProperties(call.body(), "params"));
+    Map<String, String> options = JsonMembers.getProperties(call.body(), "params");
+    UnsupportedOptionValidator.check(options);
+    for (String key : options.keySet()) {
+      if (UnknownOptions.isOwnKey(key) && !PASS_THROUGH_PROPERTIES.contains(key)) {
+        throw new UnknownOptions.Unknown(UnknownOptions.Place.COLLECTION, key, "").rejection();
+      }
+      if (UnknownOptions.isLayoutKey(key) && !List.of("shardsNum", "partitionsNum").contains(key)) {
+        throw DbException.invalid("a member of params", "shardsNum or partitionsNum", key);
+      }
+    }
     int shards = intParam(params, "shardsNum", 1);
     // 0 leaves the number of partitions to the proxy.
     int partitions = intParam(params, "partitionsNum", 0);

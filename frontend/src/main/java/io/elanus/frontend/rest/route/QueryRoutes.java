@@ -92,16 +92,19 @@ final class QueryRoutes {
     String filter = RestReadOptions.filter(call.body());
     JsonNode ids = call.body().path("id");
     if (ids.isMissingNode() || ids.isNull()) {
-      return query(call, filter);
+      return query(call, filter, Long.parseLong(DEFAULT_LIMIT));
     }
     if (!filter.isEmpty()) {
       throw DbException.invalid("id and filter are mutually exclusive");
     }
     return findSchema(proxy, call)
-        .thenCompose(schema -> query(call, RestPrimaryKeys.keyFilter(schema.primaryKey(), ids)));
+        .thenCompose(schema ->
+            query(
+                call, RestPrimaryKeys.keyFilter(schema.primaryKey(), ids), /* defaultLimit= */ 0));
   }
 
-  private CompletableFuture<ObjectNode> query(RestCall call, String filter) {
+  /// Runs a query. A `defaultLimit` of 0 returns all matches unless the request has a limit.
+  private CompletableFuture<ObjectNode> query(RestCall call, String filter, long defaultLimit) {
     ReadTarget target = RestReadOptions.target(call, filter, List.of("*"));
     Map<String, String> params = RestReadOptions.filterParams(call.body());
     List<String> groups = call.getStrings("groupByFields");
@@ -112,7 +115,7 @@ final class QueryRoutes {
             && target.outputFields().getFirst().equalsIgnoreCase("count(*)");
     // The proxy rejects a count with a limit, so the default limit must not be added.
     if (!isCount) {
-      putIfPositive(params, "limit", call.getLong("limit", Long.parseLong(DEFAULT_LIMIT)));
+      putIfPositive(params, "limit", call.getLong("limit", defaultLimit));
       putIfPositive(params, "offset", call.getLong("offset", 0));
       putIfSet(params, "order_by_fields", String.join(",", call.getStrings("orderByFields")));
     }

@@ -84,11 +84,14 @@ public record RestRoute(
       List<String> declared = Stream.concat(required.stream(), optional.stream()).toList();
       RouteHandler checked =
           call -> {
-            RowMembers.check(path, call.body(), declared);
+            if (actsOnRows) {
+              RowMembers.check(path, call.body(), declared);
+            } else {
+              Spellings.check(call.body(), declared);
+            }
             return handler.handle(call);
           };
-      return new RestRoute(
-          path, operation, summary, required, optional, actsOnRows ? checked : handler);
+      return new RestRoute(path, operation, summary, required, optional, checked);
     }
   }
 }

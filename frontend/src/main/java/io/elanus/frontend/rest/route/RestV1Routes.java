@@ -127,6 +127,16 @@ public final class RestV1Routes {
   }
 
   private static ObjectNode translateCreate(ObjectNode v1Body) {
+    Spellings.check(
+        v1Body,
+        List.of(
+            "collectionName",
+            "dimension",
+            "description",
+            "metricType",
+            "primaryField",
+            "vectorField",
+            "enableDynamicField"));
     ObjectNode body = NODES.objectNode();
     body.set("collectionName", v1Body.get("collectionName"));
     body.set("dimension", v1Body.get("dimension"));

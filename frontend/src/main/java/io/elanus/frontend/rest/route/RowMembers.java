@@ -2,12 +2,11 @@ package io.elanus.frontend.rest.route;
 
 import io.elanus.base.error.DbException;
 import io.elanus.frontend.rest.convert.JsonMembers;
+import io.elanus.role.proxy.validation.UnknownOptions;
+import io.elanus.wire.meta.History;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -20,25 +19,25 @@ import tools.jackson.databind.JsonNode;
 final class RowMembers {
   /// The members of the `/entities` routes, and the gRPC parameters that could be mistaken for
   /// some.
-  private static final Set<String> NAMES =
+  private static final List<String> NAMES =
       Stream.of(
               ("filter expr id ids partitionName partitionNames limit offset topk ignoreGrowing"
                       + " timezone groupingField groupByField groupByFields groupSize orderBy"
                       + " orderByFields searchAggregation search searchParams rerank functionScore"
                       + " radius rangeFilter roundDecimal analyzerName highlighter partialUpdate"
-                      + " fieldOps elanus.search.recall")
+                      + " fieldOps expression filterExpr")
                   .split(" "))
-          .map(RowMembers::canonical)
-          .collect(Collectors.toUnmodifiableSet());
+          .toList();
 
   private RowMembers() {}
 
-  /// Returns whether `member` is one of them, in any letter case and with or without underscores.
+  /// Returns whether `member` is one of them, or a near spelling, or an option of Elanus.
   static boolean contains(String member) {
-    return NAMES.contains(canonical(member));
+    return (UnknownOptions.isOwnKey(member) && !member.equals(History.AS_OF))
+        || NAMES.stream().anyMatch(name -> Spellings.isNear(member, name));
   }
 
-  /// Throws PARAMETER_INVALID if `object` sets one that is not `declared`.
+  /// Throws PARAMETER_INVALID if `object` sets one that is not `declared`, or misspells a member.
   ///
   /// @param subject names the route or object in the error message
   static void check(String subject, JsonNode object, Collection<String> declared) {
@@ -47,6 +46,7 @@ final class RowMembers {
       throw DbException.invalid(
           "%s does not support %s; expected only %s".formatted(subject, member, declared));
     }
+    Spellings.check(object, declared);
   }
 
   /// Returns the first one that `object` sets and that is not `declared`, or null.
@@ -62,15 +62,11 @@ final class RowMembers {
 
   /// Clients that serialize a whole structure send the zero values of its unused members. Only as a
   /// primary key does 0 select something.
-  private static boolean isSet(String name, JsonNode value) {
+  static boolean isSet(String name, JsonNode value) {
     if (value.isNull() || value.isContainer()) {
       return !value.isEmpty();
     }
     String text = JsonMembers.asString(value);
     return !text.isEmpty() && (name.startsWith("id") || !List.of("0", "false").contains(text));
-  }
-
-  private static String canonical(String member) {
-    return member.replace("_", "").toLowerCase(Locale.ROOT);
   }
 }

@@ -240,6 +240,7 @@ public final class Coordinator implements AutoCloseable {
         // follows, because it must know which collections they are still altering.
         .thenCompose(_ -> broadcaster.recover())
         .thenCompose(_ -> queryCoord.start())
+        .thenRun(() -> walDamage.reloadRepaired(queryCoord::reload))
         .thenCompose(_ -> importCoord.start())
         .thenCompose(_ -> replicator.start())
         .thenRun(() -> startServing(startNanos));

@@ -18,6 +18,7 @@ import io.elanus.role.data.bulkimport.LocalImportFiles;
 import io.elanus.role.data.bulkimport.ObjectStoreImportFiles;
 import io.elanus.role.data.compaction.Compactor;
 import io.elanus.role.data.compaction.DeleteMatcher;
+import io.elanus.role.data.compaction.DynamicKeyCheck;
 import io.elanus.role.data.compaction.EmbeddingBackfill;
 import io.elanus.role.data.compaction.SegmentChecksum;
 import io.elanus.role.data.compaction.SegmentRestorer;
@@ -225,6 +226,15 @@ public final class DataNode implements DataNodeService, AutoCloseable {
         request.collection().owner().databaseId(),
         context,
         workspace -> SegmentChecksum.of(store, workspace, request));
+  }
+
+  @Override
+  public CompletableFuture<Done> checkDynamicKey(CallContext context, CheckDynamicKey request) {
+    return run(
+        checksums,
+        request.rows().collection().owner().databaseId(),
+        context,
+        workspace -> DynamicKeyCheck.run(store, workspace, request));
   }
 
   /// Queues a task whose heap counts toward the share of `owner`, which is its database if the

@@ -87,8 +87,10 @@ export async function metrics() {
 /** Returns the number of rows, which is exact if the collection is open and otherwise includes deleted rows. */
 export async function countRows(dbName, collection) {
   const request = {dbName, collectionName: collection.collectionName};
-  // A query would reopen an idle collection.
-  if (!isLoaded(collection) || collection.closed) return {rows: (await rest('collections/get_stats', request)).rowCount, exact: false};
+  // A query would reopen an idle collection, and omit released partitions.
+  if (!isLoaded(collection) || collection.closed || collection.partlyLoaded) {
+    return {rows: (await rest('collections/get_stats', request)).rowCount, exact: false};
+  }
   const [row] = await rest('entities/query', {...request, outputFields: ['count(*)'], consistencyLevel: 'Strong'});
   return {rows: row['count(*)'], exact: true};
 }

@@ -20,6 +20,9 @@ public final class ClusterVersion {
   /// From this version on, import jobs replace rows, and keys are looked up in released shards.
   public static final int UNIQUE_KEYS = 9;
 
+  /// The first version in which a new field adopts the values of the dynamic key with its name.
+  public static final int ADOPTED_KEYS = 9;
+
   public static final int LATEST = 8;
 
   /// The version to which tests upgrade. It has the formats of [#LATEST], and its number is so high

@@ -5,6 +5,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
@@ -70,6 +71,13 @@ public interface DataNodeService {
   /// Computes the checksum of the rows of a segment that are visible at a timestamp.
   CompletableFuture<RowChecksum> checksumSegment(
       CallContext context, RestoreSegment.Origin request);
+
+  /// Fails with `PARAMETER_INVALID` if a visible row of a segment has a dynamic key with the name
+  /// of a new field, and that field could not show its value. Since cluster version 8.
+  CompletableFuture<Done> checkDynamicKey(CallContext context, CheckDynamicKey request);
+
+  /// Requests the check of the segment `rows` against `field`, which is not in its schema yet.
+  record CheckDynamicKey(RestoreSegment.Origin rows, FieldSchema field) {}
 
   /// A checksum of a set of rows that is independent of their order, timestamps and segments.
   ///

@@ -2,6 +2,7 @@ package io.elanus.engine.segment.growing;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.Columns;
 import io.elanus.base.column.DefaultColumns;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
@@ -22,8 +23,10 @@ import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The rows `[firstRow, firstRow + capacity)` of a growing segment. `firstRow` is a multiple of 64,
@@ -204,11 +207,16 @@ final class GrowingChunk {
 
   /// Returns the first `rows` rows in the form that compiled predicates read.
   ColumnSource source(int rows) {
-    return source(rows, Map.of());
+    return source(rows, Map.of(), _ -> null);
   }
 
   /// Like [#source(int)], with scalar `indexes` that cover exactly these rows.
-  ColumnSource source(int rows, Map<FieldId, List<ScalarIndex>> indexes) {
+  ///
+  /// @param derived supplies the segment's column of a field that was added later, or null
+  ColumnSource source(
+      int rows,
+      Map<FieldId, List<ScalarIndex>> indexes,
+      Function<FieldId, @Nullable GrowingColumn> derived) {
     return new ColumnSource() {
       @Override
       public int rows() {
@@ -218,7 +226,13 @@ final class GrowingChunk {
       @Override
       public @Nullable Column column(FieldId id) {
         int columnIndex = columnIndexOf(id);
-        return columnIndex < 0 ? null : columns[columnIndex].view(rows);
+        if (columnIndex >= 0) {
+          return columns[columnIndex].view(rows);
+        }
+        GrowingColumn whole = derived.apply(id);
+        return whole == null
+            ? null
+            : Columns.slice(whole.view(firstRow + rows), firstRow, firstRow + rows);
       }
 
       @Override
@@ -231,7 +245,7 @@ final class GrowingChunk {
           FieldId id, List<String> path, int row, int wantedRows) {
         return shreddedPaths
             .computeIfAbsent(id, _ -> new ShreddedPaths(arena))
-            .get(columns[columnIndexOf(id)].view(rows), path, row, wantedRows);
+            .get(Objects.requireNonNull(column(id)), path, row, wantedRows);
       }
 
       @Override

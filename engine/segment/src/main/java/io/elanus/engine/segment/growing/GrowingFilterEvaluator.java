@@ -13,6 +13,7 @@ import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.segment.FilterResults;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
+import io.elanus.engine.segment.memory.FunctionBackfill;
 import io.elanus.engine.segment.memory.OnDemandIndexes;
 import io.elanus.engine.segment.memory.OnDemandIndexes.Scalar;
 import io.elanus.engine.segment.memory.SegmentArena;
@@ -30,11 +31,17 @@ final class GrowingFilterEvaluator {
 
   private final Segment segment;
   private final GrowingChunks chunks;
+  private final FunctionBackfill backfill;
   private final OnDemandIndexes indexes;
   private final FilterResults results;
 
   GrowingFilterEvaluator(
-      Segment segment, GrowingChunks chunks, OnDemandIndexes indexes, SegmentArena arena) {
+      Segment segment,
+      GrowingChunks chunks,
+      FunctionBackfill backfill,
+      OnDemandIndexes indexes,
+      SegmentArena arena) {
+    this.backfill = backfill;
     this.segment = segment;
     this.chunks = chunks;
     this.indexes = indexes;
@@ -94,7 +101,7 @@ final class GrowingFilterEvaluator {
       if (scanFrom >= count) {
         continue;
       }
-      ColumnSource rows = chunk.source(count);
+      ColumnSource rows = chunk.source(count, Map.of(), backfill::column);
       ColumnSource indexed = indexedPrefix(chunk, scanFrom == 0 ? kinds : List.of());
       IndexPlan plan = indexed.rows() == 0 ? null : filter.predicate().plan(indexed);
       int testedRows = 0;
@@ -115,7 +122,10 @@ final class GrowingFilterEvaluator {
       boolean isSelective = SegmentFilter.isSelective(matches, testedRows);
       for (Scalar kind : kinds) {
         Column column =
-            testedRows > 0 && (isSelective || kind.params() != null)
+            // A derived column is sliced on the heap, which an index must not outlive.
+            testedRows > 0
+                    && (isSelective || kind.params() != null)
+                    && chunk.columnIndexOf(kind.field().id()) >= 0
                 ? rows.column(kind.field().id())
                 : null;
         if (column != null) {
@@ -144,7 +154,7 @@ final class GrowingFilterEvaluator {
         found.computeIfAbsent(kind.field().id(), _ -> new ArrayList<>()).add(prefix.index());
       }
     }
-    return chunk.source(longest, found);
+    return chunk.source(longest, found, backfill::column);
   }
 
   /// Returns a copy of a bit set with room for exactly `rows` rows.

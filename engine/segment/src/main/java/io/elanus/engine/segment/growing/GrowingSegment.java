@@ -125,7 +125,7 @@ public final class GrowingSegment implements Segment {
     this.backfill = new FunctionBackfill(_ -> chunks.batches(rows), arena, Cancellation.NONE);
     this.indexes = new OnDemandIndexes(arena, content.store().epochs(), retired);
 
-    this.filters = new GrowingFilterEvaluator(this, chunks, indexes, arena);
+    this.filters = new GrowingFilterEvaluator(this, chunks, backfill, indexes, arena);
     this.groups = new GroupOrdinals.Cache(arena);
     this.searcher = new GrowingSearcher(schema, chunks, backfill, codes, indexes);
     this.keyField = schema.primaryKey();
@@ -155,7 +155,7 @@ public final class GrowingSegment implements Segment {
     release();
   }
 
-  /// Registers new function outputs. A schema change seals the segment, so no rows follow it.
+  /// Registers new derived fields. A schema change seals the segment, so no rows follow it.
   @Override
   public void updateSchema(CollectionSchema newer) {
     backfill.register(newer, id -> schema.field(id) != null);

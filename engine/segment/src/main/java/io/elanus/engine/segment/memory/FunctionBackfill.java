@@ -11,6 +11,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.work.WorkScope;
+import io.elanus.engine.expr.json.AdoptedKey;
 import io.elanus.engine.text.function.TextFunction;
 import io.elanus.engine.text.function.TextFunctions;
 import java.lang.foreign.SegmentAllocator;
@@ -24,10 +25,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Computes the outputs of BM25 and MinHash functions for a segment that predates them. Each output
-/// column is computed on first use and cached off-heap.
+/// Computes the fields that were added after a segment was written and that derive from its rows:
+/// the outputs of BM25 and MinHash functions, and [adopted dynamic keys][AdoptedKey]. Each column
+/// is computed on first use and cached off-heap.
 ///
 /// Thread-safe: readers of a column that is being computed block until it is complete. If the
 /// reader that computes it is cancelled or out of memory, the next one continues where it stopped.
@@ -36,18 +39,22 @@ public final class FunctionBackfill {
   private static final int BATCH_ROWS = 64;
   private static final int BATCH_BYTES = 128 << 10;
 
-  private final Function<TextFunction, List<ColumnBatch>> rows;
-  private final Map<FieldId, TextFunction> functions = new ConcurrentHashMap<>();
+  private final Function<List<FieldSchema>, List<ColumnBatch>> rows;
+  private final Map<FieldId, Derivation> functions = new ConcurrentHashMap<>();
   private final Map<FieldId, Computation> computations = new ConcurrentHashMap<>();
   private final SegmentAllocator arena;
   private final Cancellation cancellation;
 
+  /// Computes the column of `output` from a batch with those of `inputs` that are stored.
+  private record Derivation(
+      FieldSchema output, List<FieldSchema> inputs, Function<ColumnBatch, Column> compute) {}
+
   /// Creates a backfill without functions.
   ///
-  /// @param rows supplies all rows of the segment with the stored inputs of a function; no rows may
-  ///   be appended once a function is registered
+  /// @param rows supplies all rows of the segment with those of the given fields that it stores; no
+  ///   rows may be appended once a function is registered
   public FunctionBackfill(
-      Function<TextFunction, List<ColumnBatch>> rows,
+      Function<List<FieldSchema>, List<ColumnBatch>> rows,
       SegmentAllocator arena,
       Cancellation cancellation) {
     this.cancellation = cancellation;
@@ -55,30 +62,62 @@ public final class FunctionBackfill {
     this.rows = rows;
   }
 
-  /// Registers the functions of `schema` whose output is not stored in the segment. Idempotent.
+  /// Registers the derived fields of `schema` that are not stored in the segment. Idempotent.
   public void register(CollectionSchema schema, Predicate<FieldId> isStored) {
-    for (TextFunction function :
-        missing(schema, id -> functions.containsKey(id) || isStored.test(id))) {
-      functions.putIfAbsent(function.output().id(), function);
-    }
-  }
-
-  private static List<TextFunction> missing(CollectionSchema schema, Predicate<FieldId> isPresent) {
-    List<TextFunction> missing = new ArrayList<>(0);
     TextFunctions compiled = null;
     for (FieldSchema field : schema.fields()) {
-      if (field.flags().functionOutput() && !isPresent.test(field.id())) {
+      if (isStored.test(field.id()) || functions.containsKey(field.id())) {
+        continue;
+      }
+      FieldSchema dynamic = schema.dynamicField();
+      if (field.flags().functionOutput()) {
         compiled = compiled == null ? new TextFunctions(schema) : compiled;
         TextFunction function = compiled.of(field);
         if (function != null) {
-          missing.add(function);
+          functions.putIfAbsent(field.id(), outputOf(function, dynamic, isStored));
         }
+      } else if (field.adoptsDynamicKey() && dynamic != null) {
+        functions.putIfAbsent(
+            field.id(),
+            new Derivation(field, List.of(dynamic), batch -> valuesOf(field, dynamic, batch)));
       }
     }
-    return missing;
   }
 
-  /// Returns `rows` with any missing function outputs, which are valid until `task` is closed.
+  private static Derivation outputOf(
+      TextFunction function, @Nullable FieldSchema dynamic, Predicate<FieldId> isStored) {
+    List<FieldSchema> inputs = new ArrayList<>(function.inputs());
+    if (dynamic != null
+        && inputs.stream()
+            .anyMatch(input -> input.adoptsDynamicKey() && !isStored.test(input.id()))) {
+      inputs.add(dynamic);
+    }
+    return new Derivation(
+        function.output(),
+        inputs,
+        batch -> {
+          Map<FieldId, Column> values = new TreeMap<>();
+          function
+              .inputs()
+              .forEach(input -> values.put(input.id(), valuesOf(input, dynamic, batch)));
+          return function.apply(
+              new ColumnBatch(batch.rows(), values), 0, batch.rows(), /* isStored= */ true);
+        });
+  }
+
+  /// Returns the values of a field that is no function output, even if `rows` predate it.
+  private static Column valuesOf(
+      FieldSchema field, @Nullable FieldSchema dynamic, ColumnBatch rows) {
+    Column stored = rows.column(field.id());
+    if (stored != null) {
+      return stored;
+    }
+    return field.adoptsDynamicKey() && dynamic != null
+        ? AdoptedKey.column(field, rows.column(dynamic.id()), rows.rows())
+        : DefaultColumns.column(field, rows.rows());
+  }
+
+  /// Returns `rows` with any missing derived fields, which are valid until `task` is closed.
   public static ColumnBatch complete(ColumnBatch rows, CollectionSchema schema, Workspace task) {
     FunctionBackfill backfill =
         new FunctionBackfill(_ -> List.of(rows), task.arena(), task.cancellation());
@@ -103,16 +142,6 @@ public final class FunctionBackfill {
         .filter(row -> (vectors == null || vectors.isNull(row)) && texts.lengthBytesAt(row) > 0);
   }
 
-  /// Returns a function's inputs, with defaults for input fields that were also added later.
-  private static ColumnBatch inputs(TextFunction function, ColumnBatch rows) {
-    Map<FieldId, Column> inputs = new TreeMap<>();
-    for (FieldSchema input : function.inputs()) {
-      Column column = rows.column(input.id());
-      inputs.put(input.id(), column == null ? DefaultColumns.column(input, rows.rows()) : column);
-    }
-    return new ColumnBatch(rows.rows(), inputs);
-  }
-
   /// Returns the output fields of the registered functions.
   public Set<FieldId> fields() {
     return functions.keySet();
@@ -120,13 +149,13 @@ public final class FunctionBackfill {
 
   /// Returns the schema of a registered output field, or null if there is none.
   public @Nullable FieldSchema field(FieldId id) {
-    TextFunction function = functions.get(id);
+    Derivation function = functions.get(id);
     return function == null ? null : function.output();
   }
 
   /// Returns a registered output column, computing it if necessary, or null if there is none.
   public @Nullable GrowingColumn column(FieldId id) {
-    TextFunction function = functions.get(id);
+    Derivation function = functions.get(id);
     if (function == null) {
       return null;
     }
@@ -141,19 +170,19 @@ public final class FunctionBackfill {
 
   /// The resumable computation of one output column.
   private final class Computation {
-    private final TextFunction function;
+    private final Derivation function;
     private final GrowingColumn column;
     private int position;
     private volatile boolean isComplete;
 
-    Computation(TextFunction function) {
+    Computation(Derivation function) {
       this.function = function;
       this.column = new GrowingColumn(function.output());
       resize(column, new GrowingColumn.Capacity(/* rows= */ 0, /* dataBytes= */ 0), 0);
     }
 
     synchronized GrowingColumn finish() {
-      List<ColumnBatch> batches = rows.apply(function);
+      List<ColumnBatch> batches = rows.apply(function.inputs());
       int count = batches.stream().mapToInt(ColumnBatch::rows).sum();
       int firstRow = 0;
       for (ColumnBatch batch : batches) {
@@ -172,17 +201,21 @@ public final class FunctionBackfill {
     }
 
     private int endOfBatch(ColumnBatch batch, int from) {
-      Column texts = batch.column(function.input().id());
+      List<Column> inputs =
+          function.inputs().stream()
+              .flatMap(each -> Stream.ofNullable(batch.column(each.id())))
+              .toList();
       int to = Math.min(batch.rows(), from + BATCH_ROWS);
-      while (texts != null && to > from + 1 && Columns.dataBytes(texts, from, to) > BATCH_BYTES) {
-        to--;
+      for (Column input : inputs) {
+        while (to > from + 1 && Columns.dataBytes(input, from, to) > BATCH_BYTES) {
+          to--;
+        }
       }
       return to;
     }
 
     private void append(ColumnBatch batch, int totalRows) {
-      Column output =
-          function.apply(inputs(function, batch), 0, batch.rows(), /* isStored= */ true);
+      Column output = function.compute().apply(batch);
       GrowingColumn.Capacity required = column.required(output, 0, batch.rows(), position);
       if (!column.hasRoomFor(required)) {
         // Extrapolating from few rows could reserve far too much.

@@ -21,7 +21,6 @@ import io.elanus.engine.segment.memory.FunctionBackfill;
 import io.elanus.engine.segment.memory.GrowingColumn;
 import io.elanus.engine.segment.memory.SegmentArena;
 import io.elanus.engine.segment.memory.ShreddedPaths;
-import io.elanus.engine.text.function.TextFunction;
 import io.elanus.engine.text.terms.PackedTerms;
 import io.elanus.engine.text.terms.TermIndex;
 import java.util.List;
@@ -306,9 +305,9 @@ final class SealedColumns {
     return column;
   }
 
-  private List<ColumnBatch> inputsOf(TextFunction function) {
+  private List<ColumnBatch> inputsOf(List<FieldSchema> inputs) {
     Map<FieldId, Column> stored = new TreeMap<>();
-    for (FieldSchema input : function.inputs()) {
+    for (FieldSchema input : inputs) {
       if (files.containsKey(input.id())) {
         stored.put(input.id(), columnOrFail(input.id()));
       }

@@ -283,7 +283,8 @@ public final class SealedSegment implements Segment {
 
   /// Returns the column of a field without copying it; valid while the segment is retained.
   ///
-  /// @return null if the field was added after the segment was written and is not a function output
+  /// @return null if the field was added after the segment was written and derives from none of its
+  ///   data
   public @Nullable Column column(FieldId field) {
     return columns.column(field);
   }

@@ -6,6 +6,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Duty;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.compaction.CompactionJobs;
@@ -26,6 +27,7 @@ import io.elanus.role.coord.scrub.WalDamage;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.role.coord.segment.ImportHolds;
+import io.elanus.role.coord.segment.Reloader;
 import io.elanus.role.coord.segment.SchedulerDeps;
 import io.elanus.role.coord.segment.SegmentCatalog;
 import io.elanus.role.coord.segment.SegmentChange;
@@ -87,6 +89,8 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   private final SegmentTransfer transfer;
   private final Scrubber scrubber;
   private final OnlineRepair repair;
+  private final DynamicKeyScan dynamicKeys;
+  private Reloader loads = (_, change) -> change.get();
   private final MetadataGuard guard;
   private @Nullable WalDamage logs;
   private final WriteMetrics metrics;
@@ -143,6 +147,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
         new FlushReportHandler(
             segments, indexing, compaction, gc, attachedListener, retirement, metrics);
     this.transfer = new SegmentTransfer(deps, capturer, gc, indexing, compaction, () -> holds);
+    this.dynamicKeys = new DynamicKeyScan(deps, capturer, transfer);
     this.scrubber =
         new Scrubber(
             context,
@@ -158,6 +163,11 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   public void attach(SegmentListener newListener, SegmentUsage newUsage) {
     listener = newListener;
     usage = newUsage;
+  }
+
+  /// Connects the component that reloads a repaired collection. Must be called before [#start].
+  public void reloadWith(Reloader reloader) {
+    loads = reloader;
   }
 
   /// Connects the component that runs imports. Must be called before [#start].
@@ -564,11 +574,22 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   }
 
   /// Flushes the collection and returns the segments and delta logs that contain all writes
-  /// acknowledged before this call. They are protected from garbage collection for an hour. See
+  /// acknowledged before this call. They are protected until [SegmentTransfer#unpin]. See
   /// [SnapshotCapturer#capture] for the errors.
   public CompletableFuture<SnapshotMeta.Contents> capture(
       CallContext context, CollectionMeta collection, @Nullable HybridTs asOf) {
     return serve(() -> capturer.capture(context, collection, asOf));
+  }
+
+  /// Fails with PARAMETER_INVALID if `field`, which is about to be added, could not show the value
+  /// of a row's dynamic key. Flushes the collection unless it is empty.
+  public CompletableFuture<Void> checkDynamicKey(
+      CallContext context, CollectionMeta collection, FieldSchema field) {
+    return countRows(context, new CountRows(collection.id(), /* partitionId= */ null))
+        .thenCompose(count ->
+            count.rows() == 0
+                ? Futures.done()
+                : serve(() -> dynamicKeys.run(context, collection, field)));
   }
 
   @Override
@@ -622,7 +643,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     if (damage != null && WalDamage.isLog(request.path())) {
       return serve(() -> damage.requestRepair(request.path()));
     }
-    return serve(() -> repair.discard(request.path()))
+    return serve(() -> repair.discard(request.path(), loads))
         .thenCompose(id ->
             serveValue(() -> {
               runner.cancelObsolete(id);

@@ -254,11 +254,12 @@ final class AlterCollectionDdl {
     }
   }
 
-  DdlPlan addField(AddField request) {
+  DdlPlan addField(AddField request, DynamicKeyAdoption adoption) {
     CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
     checkNewField(request.field(), meta.schema());
     FieldSchema added = files.bindResources(request.field().withId(meta.schema().nextFieldId()));
-    return DdlPlan.alterSchema(meta, SchemaAssembler.withField(meta.schema(), added));
+    return DdlPlan.alterSchema(
+        meta, SchemaAssembler.withField(meta.schema(), adoption.apply(added, meta)));
   }
 
   DdlPlan addStruct(AddStruct request) {

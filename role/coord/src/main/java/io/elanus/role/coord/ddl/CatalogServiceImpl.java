@@ -44,6 +44,7 @@ final class CatalogServiceImpl implements CatalogService {
   private final DatabaseDdl databases;
   private final CollectionDdl collections;
   private final AlterCollectionDdl alterations;
+  private final DynamicKeyAdoption adoption;
   private final DropFieldDdl fieldDrops;
   private final FunctionDdl functions;
   private final WriteFences fences;
@@ -102,6 +103,7 @@ final class CatalogServiceImpl implements CatalogService {
     this.collections = new CollectionDdl(catalog, files, deps.placer(), retention, config);
     importCoord.dropFailedRestoresWith(this::dropById);
     this.alterations = new AlterCollectionDdl(catalog, files, loads, importCoord.admission());
+    this.adoption = new DynamicKeyAdoption(catalog, deps.dataCoord(), versions.stored());
     this.fieldDrops = new DropFieldDdl(catalog);
     this.functions = new FunctionDdl(catalog);
     this.fences = new WriteFences(catalog, runner);
@@ -142,13 +144,16 @@ final class CatalogServiceImpl implements CatalogService {
 
   @Override
   public CompletableFuture<DdlResponse> ddl(CallContext context, DdlRequest request) {
-    return callIfServing(() -> dispatch(context, request));
+    return callIfServing(() -> {
+      // Verify early as well: imports, snapshots and new fields use their collection before locking
+      // it.
+      runner.verifyBindings(context.caller());
+      rejectIfFenced(request);
+      return adoption.check(context, request).thenCompose(_ -> dispatch(context, request));
+    });
   }
 
   private CompletableFuture<DdlResponse> dispatch(CallContext context, DdlRequest request) {
-    // Verify early as well: imports and snapshots use their collection before locking it.
-    runner.verifyBindings(context.caller());
-    rejectIfFenced(request);
     return switch (request) {
       case DdlRequest.FlushAll r ->
           runner.run(context, r, _ -> DdlPlan.change(new Message.FlushAll()));
@@ -166,7 +171,7 @@ final class CatalogServiceImpl implements CatalogService {
       case DdlRequest.RenameCollection r -> runner.run(context, r, collections::rename);
       case DdlRequest.AlterCollection r -> alterProperties(context, r);
       case DdlRequest.AlterField r -> runner.run(context, r, alterations::alterField);
-      case DdlRequest.AddField r -> runner.run(context, r, alterations::addField);
+      case DdlRequest.AddField r -> runner.run(context, r, _ -> alterations.addField(r, adoption));
       case DdlRequest.AddStruct r -> runner.run(context, r, alterations::addStruct);
       case DdlRequest.FieldDrops r -> runner.run(context, r, fieldDrops::drop);
       case DdlRequest.Functions r -> runner.run(context, r, functions::alter);

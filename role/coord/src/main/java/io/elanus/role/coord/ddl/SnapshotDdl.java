@@ -41,6 +41,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Creates, drops, exports and restores collection snapshots.
@@ -125,11 +127,35 @@ final class SnapshotDdl {
     }
     return dataCoord
         .capture(context, collection, asOf)
-        .thenCompose(contents ->
-            runner.run(context, request, _ -> checkCreate(request, collection, contents)));
+        .thenCompose(contents -> commit(context, request, collection, contents));
   }
 
-  private DdlPlan checkCreate(
+  /// Adds a capture to the catalog, and ends its protection once that has happened or cannot. A
+  /// broadcast outlives the request's deadline, so then it is the one to end it.
+  private CompletableFuture<DdlResponse> commit(
+      CallContext context,
+      CreateSnapshot request,
+      CollectionMeta collection,
+      SnapshotMeta.Contents contents) {
+    Runnable unpin = () -> dataCoord.transfer().unpin(Map.of(collection.id(), contents));
+    AtomicBoolean isClaimed = new AtomicBoolean();
+    Function<CreateSnapshot, DdlPlan> check =
+        _ -> {
+          DdlPlan.Change change = checkCreate(request, collection, contents);
+          if (isClaimed.getAndSet(true)) {
+            throw DbException.withMessageSuffix(ErrorCode.DEADLINE_EXCEEDED, context.requestId());
+          }
+          return new DdlPlan.Change(change.idCount(), change.message(), unpin);
+        };
+    return Futures.call(() -> runner.run(context, request, check))
+        .whenComplete((_, _) -> {
+          if (!isClaimed.getAndSet(true)) {
+            unpin.run();
+          }
+        });
+  }
+
+  private DdlPlan.Change checkCreate(
       CreateSnapshot request, CollectionMeta captured, SnapshotMeta.Contents contents) {
     CollectionMeta collection = catalog.requireCollection(request.database(), request.collection());
     if (!collection.id().equals(captured.id())) {

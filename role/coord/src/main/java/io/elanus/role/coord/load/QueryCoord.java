@@ -84,6 +84,10 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   private final Leadership leadership;
   private final ClusterVersionStore version;
   private final TreeMap<CollectionId, CollectionLoad> loads = new TreeMap<>();
+
+  /// The collections that [#reload] keeps released, each with a future of its release per call.
+  private final TreeMap<CollectionId, List<CompletableFuture<Void>>> suspended = new TreeMap<>();
+
   private Timers.Cancellable check = () -> {};
 
   /// A timestamp allocated when this coordinator started.
@@ -124,6 +128,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     SegmentListener listener = this::onSegmentsChanged;
     SegmentUsage usage = this::isUsed;
     dataCoord.attach(listener, usage);
+    dataCoord.reloadWith(this::reload);
   }
 
   @Override
@@ -395,7 +400,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     LoadMeta target = catalog.load(id);
     CollectionMeta collection = catalog.collection(id);
     CollectionLoad load = loads.get(id);
-    if (target == null || collection == null) {
+    if (target == null || collection == null || suspended.containsKey(id)) {
       if (load != null && !load.isReleasing()) {
         load.release();
       }
@@ -431,7 +436,28 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   private void onReleased(CollectionId id) {
     loads.remove(id);
     loadContext.dataCoord.onUsageChanged(id);
+    List.copyOf(suspended.getOrDefault(id, List.of())).forEach(released -> released.complete(null));
     reconcile(id);
+  }
+
+  /// Implements [io.elanus.role.coord.segment.Reloader#reload]. May be called from any thread.
+  public CompletableFuture<?> reload(CollectionId id, Supplier<CompletableFuture<?>> change) {
+    return serve(() -> {
+      CompletableFuture<Void> released = new CompletableFuture<>();
+      suspended.computeIfAbsent(id, _ -> new ArrayList<>()).add(released);
+      if (!loads.containsKey(id)) {
+        released.complete(null);
+      }
+      reconcile(id);
+      return loop.onLoop(
+              loop.rpc("release collection " + id, config.segmentTimeout(), _ -> released)
+                  .thenCompose(_ -> change.get()))
+          .whenComplete((_, _) -> {
+            suspended.computeIfPresent(
+                id, (_, calls) -> calls.remove(released) && calls.isEmpty() ? null : calls);
+            reconcile(id);
+          });
+    });
   }
 
   // Calls from DataCoord and ImportCoord.

@@ -8,6 +8,7 @@ import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.storage.object.ObjectVerifier;
 import io.elanus.engine.storage.object.ObjectWriter;
+import io.elanus.role.coord.segment.Reloader;
 import io.elanus.role.coord.segment.SchedulerDeps;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.wire.meta.DeltaLogMeta;
@@ -28,14 +29,23 @@ public record OnlineRepair(SchedulerDeps deps, ObjectStore objects, Scrubber scr
 
   /// Gives up the data at `path` and returns its collection. Fails with PARAMETER_INVALID if it is
   /// not damaged, if it is a file resource, or if a snapshot refers to it.
-  public CompletableFuture<CollectionId> discard(String path) {
+  public CompletableFuture<CollectionId> discard(String path, Reloader loads) {
     return scrubber
         .confirmLoss(path)
         .thenCompose(finding -> {
           checkDispensable(finding);
           return deps.loop().blocking(() -> keepCopy(finding));
         })
-        .thenCompose(finding -> deps.loop().submit(() -> removeRecord(finding)));
+        .thenCompose(finding ->
+            deps.loop().submit(() -> remove(finding, loads).thenApply(_ -> finding.collection())));
+  }
+
+  /// Loaded segments keep hiding the rows of a lost delta log, so a repeated delete by filter would
+  /// miss them. They are released first: after a crash in between, the damage is still reported.
+  private CompletableFuture<?> remove(Scrubber.Finding finding, Reloader loads) {
+    return finding.file().format() == ObjectVerifier.Format.DELTA_LOG
+        ? loads.reload(finding.collection(), () -> removeRecord(finding))
+        : removeRecord(finding);
   }
 
   private void checkDispensable(Scrubber.Finding finding) {
@@ -69,7 +79,7 @@ public record OnlineRepair(SchedulerDeps deps, ObjectStore objects, Scrubber scr
     return finding;
   }
 
-  private CompletableFuture<CollectionId> removeRecord(Scrubber.Finding finding) {
+  private CompletableFuture<Void> removeRecord(Scrubber.Finding finding) {
     String path = finding.file().path();
     return deps.segments()
         .change(
@@ -94,13 +104,12 @@ public record OnlineRepair(SchedulerDeps deps, ObjectStore objects, Scrubber scr
               }
               return true;
             })
-        .thenApply(_ -> {
+        .thenRun(() -> {
           log.atWarn()
               .addKeyValue("path", path)
               .addKeyValue("contents", finding.file().contents().get())
               .log("a repair has given up damaged data");
           scrubber.prune();
-          return finding.collection();
         });
   }
 }

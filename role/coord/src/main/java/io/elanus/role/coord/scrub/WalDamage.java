@@ -14,6 +14,8 @@ import io.elanus.role.coord.balance.ChannelAssigner;
 import io.elanus.role.coord.broadcast.BroadcastMessage;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.segment.Reloader;
+import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.DataCoordService.DamagedFile;
 import io.elanus.wire.service.DataCoordService.ScrubStatus;
 import io.elanus.wire.service.Done;
@@ -21,9 +23,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,6 +69,7 @@ public final class WalDamage {
   private final Threads threads;
   private final Map<PChannel, Failure> failures = new ConcurrentSkipListMap<>();
   private final CompletableFuture<Void> resignation = new CompletableFuture<>();
+  private final Set<PChannel> repaired = new ConcurrentSkipListSet<>();
   private volatile boolean canRepair;
 
   public WalDamage(
@@ -87,6 +92,7 @@ public final class WalDamage {
 
   private CompletableFuture<?> run(KeyValue request, Repairer repairer) {
     PChannel pchannel = new PChannel(request.key().substring(PREFIX.length()));
+    repaired.add(pchannel);
     return repairer
         .repair(pchannel, store.term())
         .exceptionally(failure -> {
@@ -102,6 +108,18 @@ public final class WalDamage {
         // too.
         .thenCompose(_ -> store.checkpoint())
         .thenCompose(_ -> store.delete(request.key()));
+  }
+
+  /// Starts to reload the collections on the logs that [#runRequests] has repaired. Their replicas
+  /// may have applied writes that are now lost, and a delete by filter would miss the rows that
+  /// those hide.
+  public void reloadRepaired(Reloader loads) {
+    for (CollectionMeta collection : catalog.collections()) {
+      if (collection.vchannels().stream().map(VChannel::pchannel).anyMatch(repaired::contains)) {
+        // The release continues if this call times out, and the load follows it.
+        var _ = loads.reload(collection.id(), Futures::done);
+      }
+    }
   }
 
   /// Returns `status` with an entry for each damaged log.

@@ -46,10 +46,6 @@ import org.jspecify.annotations.Nullable;
 public final class SnapshotCapturer {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
-  /// The time for which a capture is protected from garbage collection, so that its snapshot can be
-  /// written to the catalog.
-  private static final Duration HOLD_TIME = Duration.ofHours(1);
-
   private static final Duration MAX_JOB_WAIT = Duration.ofSeconds(10);
 
   /// A snapshot must fit in one metadata value and one WAL message.
@@ -60,17 +56,10 @@ public final class SnapshotCapturer {
   private final SegmentCatalog segments;
   private final SegmentSealer sealer;
   private final Supplier<ImportHolds> imports;
-  private final TreeMap<CollectionId, Held> held = new TreeMap<>();
   private final TreeMap<CollectionId, List<Pin>> pinned = new TreeMap<>();
 
-  /// The files of a collection at a sync point, and the snapshots that it had then.
+  /// Files of a collection that are in use. At a sync point, so are the `snapshots` that it had.
   private record Pin(SnapshotMeta.Contents contents, List<SnapshotMeta> snapshots) {}
-
-  /// The objects of a collection's recent captures, each with the time in nanoseconds at which its
-  /// protection ends. Its size does not depend on the number of captures.
-  private record Held(Map<SegmentId, Long> segments, Map<Long, Long> deltas) {
-    static final Held NONE = new Held(Map.of(), Map.of());
-  }
 
   public SnapshotCapturer(
       DataLoop loop,
@@ -86,6 +75,7 @@ public final class SnapshotCapturer {
   }
 
   /// Captures all writes acknowledged before this call, or those up to `asOf` unless that is null.
+  /// The files are protected until [#unpin].
   ///
   /// @return the contents. Fails with COLLECTION_NOT_FOUND if the collection was dropped, with
   ///   DEADLINE_EXCEEDED if the flush does not finish in time, or with RESOURCE_INSUFFICIENT if
@@ -132,43 +122,54 @@ public final class SnapshotCapturer {
   /// were visible at `ts` may have been removed, or fails if the client chose it.
   private CompletableFuture<SnapshotMeta.Contents> captureWhenFlushed(
       CallContext context, CollectionMeta collection, HybridTs ts, boolean isPast) {
+    return whenFlushed(
+        context,
+        collection,
+        ts,
+        state -> {
+          if (imports.get().copyObstacle(collection, Jobs.ALL) != null) {
+            return capture(context, collection, isPast ? ts : null);
+          }
+          HybridTs readableFrom =
+              Stream.concat(
+                      collection.vchannels().stream().map(state::readableFrom),
+                      state.live().stream().map(record -> record.meta().deletesAppliedTs()))
+                  .reduce(HybridTs.ZERO, HybridTs::max);
+          if (readableFrom.isAfter(ts)) {
+            if (isPast) {
+              throw DbException.invalid(History.tooOld(ts, readableFrom));
+            }
+            return capture(context, collection, /* asOf= */ null);
+          }
+          List<SegmentMeta> captured = segmentsUpTo(state, _ -> ts).toList();
+          return CompletableFuture.completedFuture(
+              protect(collection, contents(state, captured, ts), List.of()));
+        });
+  }
+
+  /// Runs `select` on the loop once the checkpoints of all shards have reached `ts`.
+  private CompletableFuture<SnapshotMeta.Contents> whenFlushed(
+      CallContext context,
+      CollectionMeta collection,
+      HybridTs ts,
+      Function<CollectionSegments, CompletableFuture<SnapshotMeta.Contents>> select) {
     return loop.submit(() -> {
       CollectionSegments state = segments.of(collection.id());
       if (catalog.collection(collection.id()) == null) {
         throw DbException.withFields(
             ErrorCode.COLLECTION_NOT_FOUND, "collection", collection.name());
       }
-      if (!collection.vchannels().stream().allMatch(v -> state.checkpointTick(v).isAtLeast(ts))) {
-        return pollAgain(context, collection, ts, isPast);
+      if (collection.vchannels().stream().allMatch(v -> state.checkpointTick(v).isAtLeast(ts))) {
+        return select.apply(state);
       }
-      if (imports.get().copyObstacle(collection, Jobs.ALL) != null) {
-        return capture(context, collection, isPast ? ts : null);
+      if (!context.deadline().isNone() && loop.nanoTime() - context.deadline().atNanos() >= 0) {
+        throw DbException.withMessageSuffix(
+            ErrorCode.DEADLINE_EXCEEDED, "the flush of the collection has not finished");
       }
-      HybridTs readableFrom =
-          Stream.concat(
-                  collection.vchannels().stream().map(state::readableFrom),
-                  state.live().stream().map(record -> record.meta().deletesAppliedTs()))
-              .reduce(HybridTs.ZERO, HybridTs::max);
-      if (readableFrom.isAfter(ts)) {
-        if (isPast) {
-          throw DbException.invalid(History.tooOld(ts, readableFrom));
-        }
-        return capture(context, collection, /* asOf= */ null);
-      }
-      List<SegmentMeta> captured = segmentsUpTo(state, _ -> ts).toList();
-      return CompletableFuture.completedFuture(hold(collection, contents(state, captured, ts)));
+      return loop.scheduler()
+          .delay(POLL_INTERVAL)
+          .thenCompose(_ -> whenFlushed(context, collection, ts, select));
     });
-  }
-
-  private CompletableFuture<SnapshotMeta.Contents> pollAgain(
-      CallContext context, CollectionMeta collection, HybridTs ts, boolean isPast) {
-    if (!context.deadline().isNone() && loop.nanoTime() - context.deadline().atNanos() >= 0) {
-      throw DbException.withMessageSuffix(
-          ErrorCode.DEADLINE_EXCEEDED, "the flush for the snapshot has not finished");
-    }
-    return loop.scheduler()
-        .delay(POLL_INTERVAL)
-        .thenCompose(_ -> captureWhenFlushed(context, collection, ts, isPast));
   }
 
   private static SnapshotMeta.Contents contents(
@@ -208,35 +209,32 @@ public final class SnapshotCapturer {
         .sorted(Comparator.comparingLong(DeltaLogMeta::id));
   }
 
-  /// Protects `contents` from garbage collection for [#HOLD_TIME].
-  private SnapshotMeta.Contents hold(CollectionMeta collection, SnapshotMeta.Contents contents) {
-    Held objects = held.get(collection.id());
-    if (objects == null) {
-      objects = new Held(new TreeMap<>(), new TreeMap<>());
-      held.put(collection.id(), objects);
-      loop.schedule(HOLD_TIME, () -> expireHolds(collection.id()));
-    }
-    long untilNanos = loop.nanoTime() + HOLD_TIME.toNanos();
-    for (SegmentMeta segment : contents.segments()) {
-      objects.segments().put(segment.id(), untilNanos);
-    }
-    for (DeltaLogMeta delta : contents.deltas()) {
-      objects.deltas().put(delta.id(), untilNanos);
-    }
+  private SnapshotMeta.Contents protect(
+      CollectionMeta collection, SnapshotMeta.Contents contents, List<SnapshotMeta> snapshots) {
+    pinned
+        .computeIfAbsent(collection.id(), _ -> new ArrayList<>())
+        .add(new Pin(contents, snapshots));
     return contents;
   }
 
-  private void expireHolds(CollectionId collection) {
-    Held objects = Objects.requireNonNull(held.get(collection));
-    long now = loop.nanoTime();
-    objects.segments().values().removeIf(until -> until - now <= 0);
-    objects.deltas().values().removeIf(until -> until - now <= 0);
-    Stream.concat(objects.segments().values().stream(), objects.deltas().values().stream())
-        .mapToLong(until -> until - now)
-        .min()
-        .ifPresentOrElse(
-            delay -> loop.schedule(Duration.ofNanos(delay), () -> expireHolds(collection)),
-            () -> held.remove(collection));
+  /// Flushes the collection, and selects and protects its files like [#pin]. Unlike a [#capture],
+  /// they have no limit and do not wait for jobs, but may lack rows that were deleted since.
+  public CompletableFuture<SnapshotMeta.Contents> pinFlushed(
+      CallContext context, CollectionMeta collection) {
+    return sealer
+        .seal(context, collection)
+        .thenCompose(sealed ->
+            whenFlushed(
+                context,
+                collection,
+                sealed.tick(),
+                _ -> {
+                  Map<PChannel, HybridTs> ticks = new TreeMap<>();
+                  collection
+                      .vchannels()
+                      .forEach(shard -> ticks.put(shard.pchannel(), sealed.tick()));
+                  return CompletableFuture.completedFuture(pin(collection, ticks));
+                }));
   }
 
   /// Selects the files that precede a sync point, and protects them until [#unpin], even if the
@@ -255,20 +253,22 @@ public final class SnapshotCapturer {
         deltasFor(state, before)
             .filter(delta -> tickOf.apply(delta.vchannel()).isAtLeast(delta.minTs()))
             .toList();
-    SnapshotMeta.Contents contents =
-        new SnapshotMeta.Contents(Collections.max(ticks.values()), before, deltas);
-    pinned
-        .computeIfAbsent(collection.id(), _ -> new ArrayList<>())
-        .add(new Pin(contents, catalog.snapshots(collection.id())));
-    return contents;
+    return protect(
+        collection,
+        new SnapshotMeta.Contents(Collections.max(ticks.values()), before, deltas),
+        catalog.snapshots(collection.id()));
   }
 
-  /// Undoes one [#pin].
+  /// Undoes one [#pin] or [#capture]. Others with equal contents stay.
   public void unpin(CollectionId collection, SnapshotMeta.Contents contents) {
-    pinned.computeIfPresent(
-        collection,
-        (_, all) ->
-            all.removeIf(pin -> pin.contents().equals(contents)) && all.isEmpty() ? null : all);
+    List<Pin> all = pinned.getOrDefault(collection, List.of());
+    all.stream()
+        .filter(pin -> pin.contents().equals(contents))
+        .min(Comparator.comparingInt(pin -> pin.snapshots().size()))
+        .ifPresent(all::remove);
+    if (all.isEmpty()) {
+      pinned.remove(collection);
+    }
   }
 
   /// Returns whether [#pin] protects files of the collection.
@@ -291,10 +291,7 @@ public final class SnapshotCapturer {
 
   /// Returns all references of a collection, which is cheaper than testing many objects singly.
   public References references(CollectionId collection) {
-    Held recent = held.getOrDefault(collection, Held.NONE);
-    References references =
-        new References(
-            new TreeSet<>(recent.segments().keySet()), new TreeSet<>(recent.deltas().keySet()));
+    References references = new References(new TreeSet<>(), new TreeSet<>());
     for (SnapshotMeta.Contents contents : retainedContents(collection)) {
       contents.segments().forEach(segment -> references.segments().add(segment.id()));
       contents.deltas().forEach(delta -> references.deltas().add(delta.id()));
@@ -302,16 +299,14 @@ public final class SnapshotCapturer {
     return references;
   }
 
-  /// Returns whether a snapshot or a recent capture references the segment.
+  /// Returns whether a snapshot or a pin references the segment.
   public boolean isReferenced(CollectionId collection, SegmentId segment) {
-    return held.getOrDefault(collection, Held.NONE).segments().containsKey(segment)
-        || retainedContents(collection).stream().anyMatch(contents -> contents.contains(segment));
+    return retainedContents(collection).stream().anyMatch(contents -> contents.contains(segment));
   }
 
-  /// Returns whether a snapshot or a recent capture references the delta log.
+  /// Returns whether a snapshot or a pin references the delta log.
   public boolean isReferenced(DeltaLogMeta delta) {
-    return held.getOrDefault(delta.collectionId(), Held.NONE).deltas().containsKey(delta.id())
-        || retainedContents(delta.collectionId()).stream()
-            .anyMatch(contents -> contents.contains(delta));
+    return retainedContents(delta.collectionId()).stream()
+        .anyMatch(contents -> contents.contains(delta));
   }
 }

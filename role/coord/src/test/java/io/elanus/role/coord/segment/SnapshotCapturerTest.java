@@ -17,6 +17,7 @@ import io.elanus.wire.meta.SnapshotMeta.Contents;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -61,6 +62,7 @@ class SnapshotCapturerTest {
   private void addSnapshot(Contents contents) {
     fixture.catalog.snapshots.add(
         new SnapshotMeta(7, "s", "", fixture.collection(), List.of(), contents, List.of()));
+    fixture.dataCoord.transfer().unpin(Map.of(COLLECTION_ID, contents));
   }
 
   @Test
@@ -145,22 +147,18 @@ class SnapshotCapturerTest {
   }
 
   @Test
-  void holdsEachSegmentForAnHourAfterItsLastCapture() {
+  void protectsFilesUntilEachCaptureIsReleased() {
     fixture.flush(1, /* rows= */ 100);
-    fixture.flush(2, PARTITION_1, SHARD_1, /* rows= */ 100);
-    captureAndWait();
-    fixture.threads.advance(Duration.ofMinutes(30));
-    fixture.wal.lastTick = 2000;
-    fixture.truncate(SHARD_0, /* tick= */ 1500);
-    assertThat(ids(captureAndWait())).containsExactly(2L);
-    fixture.truncate(SHARD_1, /* tick= */ 3000);
+    Contents contents = captureAndWait();
+    fixture.dataCoord.transfer().unpin(Map.of(COLLECTION_ID, captureAndWait()));
+    fixture.truncate(SHARD_0, /* tick= */ 3000);
+    fixture.threads.advance(Duration.ofHours(2));
+    assertThat(fixture.objects.list("segments/1/11/1/")).isNotEmpty();
 
-    fixture.threads.advance(Duration.ofMinutes(40));
-    fixture.dataCoord.snapshotDropped(fixture.collection().id());
-    fixture.threads.advance(Duration.ofMinutes(5));
+    fixture.dataCoord.transfer().unpin(Map.of(COLLECTION_ID, contents));
+    fixture.threads.advance(Duration.ofMinutes(2));
 
     assertThat(fixture.objects.list("segments/1/11/1/")).isEmpty();
-    assertThat(fixture.objects.list("segments/1/11/2/")).isNotEmpty();
   }
 
   @Test

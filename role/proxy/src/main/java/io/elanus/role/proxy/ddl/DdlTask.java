@@ -18,18 +18,26 @@ import io.elanus.role.proxy.validation.DdlValidator;
 import io.elanus.role.proxy.validation.IndexParamsResolver;
 import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.role.proxy.validation.SchemaValidator;
+import io.elanus.role.proxy.validation.UnknownOptions;
+import io.elanus.role.proxy.validation.UnknownOptions.Place;
+import io.elanus.role.proxy.validation.UnknownOptions.Unknown;
 import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DdlRequest;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Validates DDL requests, fills in their defaults and forwards them to the coordinator. Checks
 /// that must be atomic with the change are made by the coordinator under its locks.
@@ -70,6 +78,62 @@ public final class DdlTask {
           "at most " + MAX_IDEMPOTENCY_KEY_LENGTH,
           context.idempotencyKey().length());
     }
+    List<Unknown> unknown = UnknownOptions.of(request);
+    return unknown.isEmpty()
+        ? runKnown(context, request)
+        : requireStored(context, request, unknown).thenCompose(_ -> runKnown(context, request));
+  }
+
+  /// Accepts only the unknown options that an earlier release has stored with the same value, so
+  /// that a client can send back a description, or copy it within its database.
+  private CompletableFuture<Void> requireStored(
+      CallContext context, DdlRequest request, List<Unknown> unknown) {
+    CatalogService catalog = deps.services().catalog();
+    Function<String, CompletableFuture<Stream<Unknown>>> inDatabase =
+        database ->
+            catalog
+                .collections(context, new CatalogService.ListCollections(database))
+                .thenApply(found ->
+                    found.collections().stream()
+                        .map(CatalogService.CollectionView::meta)
+                        .flatMap(
+                            meta -> UnknownOptions.of(meta.schema(), meta.options().properties())));
+    CompletableFuture<Stream<Unknown>> stored =
+        switch (request) {
+          case DdlRequest.CreateDatabase _, DdlRequest.AlterDatabase _ ->
+              catalog
+                  .databases(context, new CatalogService.ListDatabases())
+                  .thenApply(found ->
+                      found.databases().stream()
+                          .flatMap(each -> UnknownOptions.find(Place.DATABASE, each.properties())));
+          case DdlRequest.CreateCollection create -> inDatabase.apply(create.database());
+          case DdlRequest.AlterCollection alter -> inDatabase.apply(alter.database());
+          case DdlRequest.AddField add -> inDatabase.apply(add.database());
+          case DdlRequest.Functions change -> inDatabase.apply(change.database());
+          case DdlRequest.CreateIndex create ->
+              deps.resolveCollection(context, create.database(), create.collection())
+                  .thenCompose(collection ->
+                      deps.services()
+                          .data()
+                          .indexes(context, new DataCoordService.ListIndexes(collection.id())))
+                  .thenApply(found ->
+                      found.indexes().stream()
+                          .flatMap(
+                              each -> UnknownOptions.find(Place.INDEX, each.index().userParams())));
+          default -> CompletableFuture.completedFuture(Stream.empty());
+        };
+    return stored.thenAccept(options -> {
+      Set<Unknown> accepted = options.collect(Collectors.toSet());
+      for (Unknown option : unknown) {
+        if (!accepted.contains(option)) {
+          throw option.rejection();
+        }
+      }
+    });
+  }
+
+  private CompletableFuture<CatalogService.DdlResponse> runKnown(
+      CallContext context, DdlRequest request) {
     boolean mayBuildAnalyzers =
         request instanceof DdlRequest.CreateCollection
             || request instanceof DdlRequest.Functions

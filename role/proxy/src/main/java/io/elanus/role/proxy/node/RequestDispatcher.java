@@ -18,6 +18,7 @@ import io.elanus.role.proxy.api.AnalyzerRequest;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.Credentials;
+import io.elanus.role.proxy.api.FunctionScore;
 import io.elanus.role.proxy.api.HybridSearchRequest;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.api.QueryRequest;
@@ -36,6 +37,7 @@ import io.elanus.role.proxy.read.AnalyzerTask;
 import io.elanus.role.proxy.search.HybridSearchTask;
 import io.elanus.role.proxy.search.SearchTask;
 import io.elanus.role.proxy.validation.NameValidator;
+import io.elanus.role.proxy.validation.UnknownOptions;
 import io.elanus.role.proxy.write.DeleteTask;
 import io.elanus.role.proxy.write.InsertTask;
 import io.elanus.role.proxy.write.UpsertTask;
@@ -61,6 +63,8 @@ import io.elanus.wire.service.ReplicationRequest;
 import io.elanus.wire.service.ReplicationResponse;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -697,7 +701,13 @@ final class RequestDispatcher implements ProxyApi {
         request.target(),
         quotaCost(request),
         response -> response.stats().longestWait(),
-        () -> tasks.search().run(context, request));
+        () -> {
+          checkOptions(request.functionScore());
+          UnknownOptions.check(
+              UnknownOptions.Place.OTHER,
+              Objects.requireNonNullElse(request.highlighter(), Map.of()));
+          return tasks.search().run(context, request);
+        });
   }
 
   @Override
@@ -709,7 +719,15 @@ final class RequestDispatcher implements ProxyApi {
         request.target(),
         request.searches().stream().mapToInt(RequestDispatcher::quotaCost).sum(),
         response -> response.stats().longestWait(),
-        () -> tasks.hybridSearch().run(context, request));
+        () -> {
+          checkOptions(request.functionScore());
+          return tasks.hybridSearch().run(context, request);
+        });
+  }
+
+  private static void checkOptions(FunctionScore score) {
+    UnknownOptions.check(UnknownOptions.Place.OTHER, score.params());
+    score.functions().forEach(f -> UnknownOptions.check(UnknownOptions.Place.OTHER, f.params()));
   }
 
   @Override

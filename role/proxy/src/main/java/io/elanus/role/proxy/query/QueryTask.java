@@ -34,6 +34,7 @@ import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -187,13 +188,15 @@ public final class QueryTask {
     boolean iterating = RequestParams.getBoolean(params, "iterator");
     boolean ignoreGrowing = RequestParams.ignoresGrowing(params);
     Long limit = RequestParams.getLong(params, "limit");
-    if (limit == null) {
-      return new Page(/* offset= */ 0, /* limit= */ -1, iterating, ignoreGrowing);
-    }
     Long offset = RequestParams.getLong(params, "offset");
     long from = offset == null ? 0 : offset;
-    deps.config().limits(collection).checkWindow(from, limit);
-    return new Page(from, limit, iterating, ignoreGrowing);
+    if (limit == null && from >= 0) {
+      return new Page(from, /* limit= */ -1, iterating, ignoreGrowing);
+    }
+    // Without a limit, this rejects the negative offset.
+    long rows = Objects.requireNonNullElse(limit, 1L);
+    deps.config().limits(collection).checkWindow(from, rows);
+    return new Page(from, rows, iterating, ignoreGrowing);
   }
 
   /// A validated query, and the steps that execute it.

@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
@@ -29,9 +30,15 @@ public final class DynamicKeys {
   /// Returns the column with only `keys` in each object, or unchanged if `keys` is empty. Missing
   /// keys stay absent, and the others keep their order and their text.
   public static Column trim(Column column, Set<String> keys) {
-    if (keys.isEmpty()) {
-      return column;
-    }
+    return keys.isEmpty() ? column : retain(column, keys::contains);
+  }
+
+  /// Returns the column without `keys` in any object.
+  public static Column without(Column column, Set<String> keys) {
+    return keys.isEmpty() ? column : retain(column, key -> !keys.contains(key));
+  }
+
+  private static Column retain(Column column, Predicate<String> keys) {
     ColumnBuilder builder = new ColumnBuilder(DataType.JSON, /* dim= */ 0, column.rows());
     for (int i = 0; i < column.rows(); i++) {
       if (column.isNull(i)) {
@@ -45,7 +52,7 @@ public final class DynamicKeys {
   }
 
   /// Copies the text of the wanted members, so that no value is decoded or encoded.
-  private static byte[] trim(byte[] json, Set<String> keys) {
+  private static byte[] trim(byte[] json, Predicate<String> keys) {
     ByteArrayOutputStream kept = new ByteArrayOutputStream(json.length);
     kept.write('{');
     try (JsonParser parser = JsonText.mapper().createParser(json)) {
@@ -54,7 +61,7 @@ public final class DynamicKeys {
       }
       String name = parser.nextName();
       while (name != null) {
-        boolean isWanted = keys.contains(name);
+        boolean isWanted = keys.test(name);
         int start = tokenOffset(parser);
         parser.nextToken();
         parser.skipChildren();

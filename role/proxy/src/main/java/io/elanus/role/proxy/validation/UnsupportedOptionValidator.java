@@ -22,10 +22,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Rejects options that would change results or protect data, but that this server cannot apply.
-/// Other unknown options are accepted without effect; see docs/reference/compatibility.md.
+/// Other options pass unless they are [UnknownOptions]; see docs/reference/compatibility.md.
 public final class UnsupportedOptionValidator {
-  private static final String SEARCH_PREFIX = "elanus.search.";
-
   /// The search parameter that asks for the recall of each query.
   public static final String CALCULATE_RECALL = "enable_recall_calculation";
 
@@ -197,17 +195,10 @@ public final class UnsupportedOptionValidator {
     if ((ofDatabase ? COLLECTION_KEYS : DATABASE_KEYS).contains(key)) {
       return "it is a property of a " + (ofDatabase ? "collection" : "database");
     }
-    if (key.toLowerCase(Locale.ROOT).matches("elanus\\.(insert|upsert|write|history)\\..*")
-        && !WritePolicy.KEYS.contains(key)
-        && !key.equals(PropertyKeys.HISTORY_SECONDS)) {
-      return "expected " + PropertyKeys.HISTORY_SECONDS + " or one of " + WritePolicy.KEYS;
-    }
     if (key.equals(PropertyKeys.HISTORY_SECONDS) && !value.matches("[0-9]{1,9}")) {
       return "expected a whole number of seconds below one billion";
     }
-    if (isSearchOption(key)
-        && (!key.equals(PropertyKeys.SEARCH_RECALL)
-            || PropertyKeys.tryParseRecall(value) == null)) {
+    if (key.equals(PropertyKeys.SEARCH_RECALL) && PropertyKeys.tryParseRecall(value) == null) {
       return "expected " + PropertyKeys.SEARCH_RECALL + " with " + RequestParams.RECALL_VALUES;
     }
     if (BOOLEAN_KEYS.contains(key) && Booleans.parse(value) == null) {
@@ -247,14 +238,6 @@ public final class UnsupportedOptionValidator {
         throw feature.rejection(key);
       }
     });
-    for (String key : params.keySet()) {
-      if (isSearchOption(key) && !key.equals(PropertyKeys.SEARCH_RECALL)) {
-        throw DbException.invalid("unknown search parameter", PropertyKeys.SEARCH_RECALL, key);
-      }
-    }
-  }
-
-  private static boolean isSearchOption(String key) {
-    return key.regionMatches(/* ignoreCase= */ true, 0, SEARCH_PREFIX, 0, SEARCH_PREFIX.length());
+    UnknownOptions.check(UnknownOptions.Place.READ, params);
   }
 }

@@ -84,7 +84,7 @@ public final class DeleteTask {
       return append(write, collection, partition, lookup.keys());
     }
     return deleteMatches(
-        write, collection, partition, filter.text(), /* pass= */ 1, /* deletedBefore= */ 0);
+        write, collection, partition, filter, /* pass= */ 1, /* deletedBefore= */ 0);
   }
 
   /// Runs one pass of a [FilteredDelete], which skips keys that stop matching before it commits.
@@ -94,10 +94,10 @@ public final class DeleteTask {
       WalWriter.Write write,
       CachedCollection collection,
       PartitionId partition,
-      String filter,
+      FilterPlan filter,
       int pass,
       int deletedBefore) {
-    return new FilteredDelete(deps, shardReader, write)
+    return new FilteredDelete(deps, shardReader, write, /* isFirstPass= */ pass == 1)
         .run(collection, partition, filter)
         .thenCompose(_ -> {
           int deleted = deletedBefore + write.progress().deleted();

@@ -1,17 +1,32 @@
 package io.elanus.role.proxy.write;
 
 import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorText;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.common.ingest.KeyHashing;
 import io.elanus.common.ingest.RowPartitioner;
+import io.elanus.engine.expr.tree.Expr;
+import io.elanus.engine.expr.tree.FieldRef;
+import io.elanus.engine.expr.tree.FilterFormatter;
+import io.elanus.engine.expr.tree.MissingPaths;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.role.proxy.plan.FilterPlan;
 import io.elanus.role.proxy.read.ShardReader;
+import io.elanus.role.proxy.reduce.RankedRows;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
+import io.elanus.wire.status.WireStatus;
 import java.util.BitSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -29,12 +44,16 @@ import java.util.stream.IntStream;
 /// A retry considers only the primary keys that matched before, because only those are locked. A
 /// row that has begun to match since then is kept, as if it had been written after the delete.
 ///
+/// Nothing is deleted if a partition in its scope is released, or if rows match only because they
+/// lack a dynamic key or JSON path that no row has.
+///
 /// Thread-safe.
 final class FilteredDelete {
   private final ProxyDeps deps;
   private final ShardReader shardReader;
 
   private final ReadModifyWrite readModifyWrite;
+  private final boolean isFirstPass;
 
   /// The keys of each shard's latest attempt, in ascending order.
   private final Map<VChannel, PrimaryKeys> matched = new ConcurrentSkipListMap<>();
@@ -42,7 +61,9 @@ final class FilteredDelete {
   /// The shards on which a key that matched at first no longer did in a retry.
   private final Set<VChannel> skipping = new ConcurrentSkipListSet<>();
 
-  FilteredDelete(ProxyDeps deps, ShardReader shardReader, WalWriter.Write write) {
+  FilteredDelete(
+      ProxyDeps deps, ShardReader shardReader, WalWriter.Write write, boolean isFirstPass) {
+    this.isFirstPass = isFirstPass;
     this.deps = deps;
     this.shardReader = shardReader;
 
@@ -51,7 +72,8 @@ final class FilteredDelete {
 
   /// Runs the delete and records the number of deleted keys in the progress of the write. Its one
   /// "row" counts as skipped if a key has stopped matching.
-  CompletableFuture<Void> run(CachedCollection collection, PartitionId partition, String filter) {
+  CompletableFuture<Void> run(
+      CachedCollection collection, PartitionId partition, FilterPlan filter) {
     return readModifyWrite.run(
         collection,
         collection.meta().vchannels(),
@@ -64,13 +86,15 @@ final class FilteredDelete {
       CallContext context,
       CachedCollection collection,
       PartitionId partition,
-      String filter,
+      FilterPlan filter,
       Set<VChannel> shards,
       ReadRequest.Guarantee guarantee) {
-    List<PartitionId> partitions =
-        partition.equals(Message.Delete.ALL_PARTITIONS) ? List.of() : List.of(partition);
-    return shardReader
-        .readRows(context, collection, shards, partitions, guarantee, filter, List.of())
+    Reads reads = new Reads(context, collection, partition, shards, guarantee);
+    return reads
+        .matches(filter.text())
+        .thenCompose(rows -> reads.checkNoneReleased().thenApply(_ -> rows))
+        .thenCompose(
+            rows -> reads.checkPaths(filter.expr(), rows.keys().size()).thenApply(_ -> rows))
         .thenCompose(rows ->
             deps.withMemory(
                 context,
@@ -123,5 +147,125 @@ final class FilteredDelete {
       j += order >= 0 ? 1 : 0;
     }
     return a.take(common.toArray());
+  }
+
+  /// The reads of one attempt, all at its timestamp.
+  private final class Reads {
+    private final CallContext context;
+    private final CachedCollection collection;
+    private final PartitionId partition;
+    private final Set<VChannel> shards;
+    private final ReadRequest.Guarantee guarantee;
+
+    /// Whether the delete covers several partitions that can be released separately.
+    private final boolean spansPartitions;
+
+    Reads(
+        CallContext context,
+        CachedCollection collection,
+        PartitionId partition,
+        Set<VChannel> shards,
+        ReadRequest.Guarantee guarantee) {
+      this.context = context;
+      this.collection = collection;
+      this.partition = partition;
+      this.shards = shards;
+      this.guarantee = guarantee;
+      this.spansPartitions =
+          partition.equals(Message.Delete.ALL_PARTITIONS)
+              && collection.partitionKey() == null
+              && collection.meta().partitions().size() > 1;
+    }
+
+    CompletableFuture<RankedRows> matches(String filter) {
+      if (spansPartitions) {
+        return shardReader
+            .readRowsOfAllPartitions(context, collection, shards, guarantee, filter, List.of())
+            .exceptionallyCompose(failure ->
+                WireStatus.classify(failure).code() == ErrorCode.PARTITION_NOT_LOADED
+                    ? checkNoneReleased().thenCompose(_ -> CompletableFuture.failedFuture(failure))
+                    : CompletableFuture.failedFuture(failure));
+      }
+      List<PartitionId> partitions =
+          partition.equals(Message.Delete.ALL_PARTITIONS) ? List.of() : List.of(partition);
+      return shardReader.readRows(
+          context, collection, shards, partitions, guarantee, filter, List.of());
+    }
+
+    /// Asks the coordinator, because a shard can learn of a release before this proxy does, and
+    /// then omits the partition without an error.
+    CompletableFuture<Void> checkNoneReleased() {
+      if (!spansPartitions) {
+        return Futures.done();
+      }
+      return deps.services()
+          .query()
+          .loadStatus(context, new QueryCoordService.FindLoad(collection.id(), List.of()))
+          .thenAccept(load -> {
+            Set<PartitionId> loaded = Set.copyOf(load.loadedPartitions());
+            for (PartitionMeta each : collection.meta().partitions()) {
+              if (!loaded.contains(each.id())) {
+                throw DbException.withFields(
+                        ErrorCode.PARTITION_NOT_LOADED, "partition", each.name())
+                    .inContext(
+                        "a delete by filter covers all partitions; load the collection, or name a loaded partition");
+              }
+            }
+          });
+    }
+
+    /// Fails with PARAMETER_INVALID if some of the `found` matches of `filter` depend on a path
+    /// that no row has.
+    CompletableFuture<Void> checkPaths(Expr filter, int found) {
+      // Once a shard has committed, this delete itself may have removed the rows with the path.
+      if (found == 0
+          || !isFirstPass
+          || !matched.isEmpty()
+          || shards.size() < collection.meta().shards()) {
+        return Futures.done();
+      }
+      Set<FieldRef> missing = new LinkedHashSet<>();
+      return Futures.forEach(
+              MissingPaths.matchedBy(filter),
+              path -> anyRowHas(path).thenApply(has -> has || missing.add(path)))
+          .thenCompose(_ ->
+              missing.isEmpty()
+                  ? Futures.done()
+                  : matches(FilterFormatter.of(MissingPaths.excluding(filter, missing::contains)))
+                      .thenAccept(rest -> {
+                        if (rest.keys().size() < found) {
+                          throw missingPath(missing.iterator().next());
+                        }
+                      }));
+    }
+
+    /// Looks in all loaded partitions, since a key that another one has is no typo.
+    private CompletableFuture<Boolean> anyRowHas(FieldRef path) {
+      String filter = FilterFormatter.of(MissingPaths.having(path));
+      return shardReader
+          .readAll(
+              context,
+              collection,
+              List.of(),
+              (_, shard) ->
+                  new ReadRequest.Query(
+                      new ReadRequest.Scope(
+                          shard.vchannel(), collection.id(), List.of(), /* ignoreGrowing= */ false),
+                      guarantee,
+                      filter,
+                      List.of(),
+                      /* limit= */ 1))
+          .thenApply(responses ->
+              ShardReader.expect(ReadResponse.Rows.class, responses).stream()
+                  .anyMatch(rows -> rows.keys().size() > 0));
+    }
+  }
+
+  private static DbException missingPath(FieldRef path) {
+    StringBuilder name = new StringBuilder(path.field().name());
+    path.path().forEach(step -> name.append("[\"").append(step).append("\"]"));
+    return DbException.invalid(
+        "no row has %s, and the filter matches rows only because they lack it; nothing was deleted. Check its spelling, or remove the condition"
+            .formatted(ErrorText.abbreviate(name.toString(), 256)));
   }
 }

@@ -363,6 +363,12 @@ public final class FakeCluster {
         QueryCoordService.class,
         request ->
             switch (request) {
+              case QueryCoordService.FindLoad _ ->
+                  CompletableFuture.completedFuture(
+                      new QueryCoordService.LoadStatus(
+                          QueryCoordService.LoadState.LOADED,
+                          /* progress= */ 100,
+                          loadedPartitions));
               case QueryCoordService.FindShards find -> {
                 routeLookups++;
                 if (isCoordinatorAway) {

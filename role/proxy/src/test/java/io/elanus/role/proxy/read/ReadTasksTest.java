@@ -158,10 +158,9 @@ class ReadTasksTest {
   void clientCannotSetInternalOptions() {
     String forged = "{\"elanus.exhaustive\":true,\"elanus.slice\":\"0/2\",\"elanus.page_size\":1}";
 
-    proxy.search(CONTEXT, search(params("params", forged))).join();
-
-    ReadRequest.Search read = (ReadRequest.Search) cluster.reads.get(0);
-    assertThat(read.target().options()).isEqualTo(InternalOptions.DEFAULT);
+    assertThatThrownBy(() -> proxy.search(CONTEXT, search(params("params", forged))).join())
+        .hasMessageContaining("unknown search parameter");
+    assertThat(cluster.reads).isEmpty();
   }
 
   @Test

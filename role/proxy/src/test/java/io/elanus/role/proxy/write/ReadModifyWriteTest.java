@@ -208,7 +208,8 @@ final class ReadModifyWriteTest {
     return cluster.threads.await(
         cluster
             .proxy()
-            .delete(context, new WriteRequest.Delete("default", "c", "", "n > 3", Map.of())));
+            .delete(
+                context, new WriteRequest.Delete("default", "c", "_default", "n > 3", Map.of())));
   }
 
   @Test
@@ -241,7 +242,8 @@ final class ReadModifyWriteTest {
           return new ReadResponse.Rows(
               PrimaryKeys.of(key), new ColumnBatch(1, Map.of()), FakeCluster.cost(read));
         };
-    WriteRequest.Delete delete = new WriteRequest.Delete("default", "c", "", "n > 3", Map.of());
+    WriteRequest.Delete delete =
+        new WriteRequest.Delete("default", "c", "_default", "n > 3", Map.of());
 
     assertThatThrownBy(() -> cluster.threads.await(cluster.proxy().delete(context, delete)))
         .hasMessageContaining("may remain");

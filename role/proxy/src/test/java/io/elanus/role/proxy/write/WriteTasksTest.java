@@ -597,7 +597,10 @@ class WriteTasksTest {
     cluster.loadingUntilNanos = Long.MAX_VALUE;
 
     assertRejected(
-        cluster.proxy().delete(CONTEXT, delete("n > 1")),
+        cluster
+            .proxy()
+            .delete(
+                CONTEXT, new WriteRequest.Delete("default", "c", "_default", "n > 1", Map.of())),
         ErrorCode.COLLECTION_NOT_FULLY_LOADED,
         "collection not fully loaded[collection=7]");
   }
@@ -714,6 +717,7 @@ class WriteTasksTest {
             new ReadResponse.Rows(
                 PrimaryKeys.of(4L, 9L), new ColumnBatch(2, Map.of()), FakeCluster.cost(request));
 
+    cluster.loadedPartitions = cluster.meta.partitions().stream().map(each -> each.id()).toList();
     WriteResponse response = cluster.proxy().delete(CONTEXT, delete("n > 3")).join();
 
     ReadRequest.Query read = (ReadRequest.Query) cluster.reads.get(0);
