@@ -23,7 +23,7 @@ RUN elanus train \
 USER 10001:10001
 WORKDIR /var/lib/elanus
 VOLUME /var/lib/elanus
-# The ports listen on loopback. Set ELANUS_PROXY_BIND together with authorization; see docs/guides/containers.md.
+# The ports listen on loopback. ELANUS_PROXY_BIND requires authorization and a root password; see docs/guides/containers.md.
 EXPOSE 19530 9091
 HEALTHCHECK --interval=5s --timeout=3s --start-period=120s CMD ["healthcheck"]
 ENTRYPOINT ["elanus"]

@@ -82,6 +82,12 @@ def test_the_server_does_not_follow_a_stored_replication_topology(tmp_path):
             wait_for("the refusal", lambda: b"allowedTargets" in subprocess.run(status, env=environment, capture_output=True).stdout)
 
 
+def test_secrets_are_not_on_the_command_line() -> None:
+    with elanus.Server(settings={"common.security.defaultRootPassword": "Hidden12", "credential.my_team.apikey": "Hidden34"}) as server:
+        assert "Hidden" not in Path(f"/proc/{server._child.pid}/cmdline").read_text()
+        assert rest.call(server.address, "collections/list", {}, {"Authorization": "Bearer root:Hidden12"}) == []
+
+
 def test_a_temporary_directory_is_deleted_also_after_a_failed_start(tmp_path, monkeypatch):
     monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
     with pytest.raises(elanus.ServerError, match="proxy.maxDimension"):

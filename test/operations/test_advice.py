@@ -433,6 +433,10 @@ def test_advice_on_an_incomplete_copy(tmp_path):
             wait_for("the first segment", lambda: segments(west))
             command.kill()
         assert "resync it" in west.run("replication", "promote", "--yes", status=1).stderr
+        with pytest.raises(CallFailed, match="initial copy is incomplete"):
+            west.rest("collections/get_stats", collectionName="bulk")
+        with pytest.raises(CallFailed, match="not loaded"):
+            west.rows("bulk", ["count(*)"])
         is_cut = False
         east.run("replication", "resync", "--target", uri, "--yes")
         west.run("replication", "promote", "--yes")

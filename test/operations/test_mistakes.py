@@ -184,7 +184,7 @@ def test_a_link_stalls_while_its_secondary_requires_no_login(server, tmp_path):
 
     with standalone(tmp_path / "west", WEST, token=ROOT_TOKEN) as secondary:
         server.run("replication", "add", "--target", secondary.uri)
-        secondary.command += ["--set", "common.security.authorizationEnabled=false"]
+        secondary.command += ["--set", "common.security.authorizationEnabled=false", "--set", "elanus.security.allowUnprotected=true"]
         restart(secondary)
         wait_for("the link to stall", lambda: "requires no login" in link())
         assert "requires no login" in server.run("replication", "resync", "--target", "west", "--yes", status=1).stderr

@@ -64,7 +64,7 @@ for version in 3.8.7 3.9.16 3.10.3; do
   save_block "Use it with Spring AI" xml "$app/pom.xml"
   save_block "Use it with Spring AI" java "$app/$sources/NotesApplication.java"
   cp "$work/examples/spring-ai/$sources/WordCountModel.java" "$app/$sources"
-  (cd "$app" && build "$maven" spring-boot:run) && printed "Best match: the sea is deep" ||
+  (cd "$app" && build "$maven" spring-boot:run) && printed "Best match: the sea is deep" && [ -d "$app/elanus-data" ] ||
     fail "the guide's Spring AI application failed with Maven $version"
 done
 
@@ -83,7 +83,7 @@ for boot in 3.5.16 4.2.1; do
 done
 rm -r "$app/elanus-data"
 notes --elanus.directory= && printed "Best match: the sea is deep" && [ ! -e "$app/elanus-data" ] ||
-  fail "the starter does not keep the data in memory by default"
+  fail "the starter does not keep the data in memory if the directory is empty"
 ! notes --elanus.settings.elanus.memory.budgetMb=much && printed "elanus.memory.budgetMb" ||
   fail "the starter did not pass a setting to the server"
 echo "outside: Elanus works with the Java SDK, LangChain4j, and Spring AI on Spring Boot 3.5 and 4 (${SECONDS} s)"

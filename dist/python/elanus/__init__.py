@@ -8,6 +8,7 @@ import atexit
 import collections
 import contextlib
 import os
+import re
 import secrets
 import shutil
 import subprocess
@@ -23,6 +24,7 @@ _RECORDED = 1767225600  # The modification time of the jars when the AOT cache w
 _READY = "elanus ready: "
 _DEFAULTS = {"proxy.bind": "127.0.0.1", "proxy.port": 0, "common.http.managementPort": -1, "common.security.authorizationEnabled": True,
              "elanus.replication.allowedTargets": ""}
+_SECRET = re.compile(r"(?i)credential\..*|.*(password|secret|\.headers)")
 _STOP_TIMEOUT_SECONDS = 15
 # These are meant for other JVMs, and may name agents that the runtime lacks.
 _JVM_VARIABLES = "JAVA_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"
@@ -86,10 +88,13 @@ class Server:
     def _start(self, directory, options, timeout):
         self._options, self._references = options, 1
         command = [_launcher(), "standalone", "--stop-on-eof"]
-        for key, value in options.items():
-            command += ["--set", f"{key}={value}"]
         environment = {name: value for name, value in _environment().items() if name not in _JVM_VARIABLES}
         # Unlike its command line, the environment of a process is hidden from other users.
+        for key, value in options.items():
+            if _SECRET.fullmatch(key):
+                environment["ELANUS_" + key.removeprefix("elanus.").replace("_", "__").replace(".", "_").upper()] = str(value)
+            else:
+                command += ["--set", f"{key}={value}"]
         password = environment["ELANUS_SECURITY_PRIVATEPASSWORD"] = secrets.token_hex(16)
         self.token = f"root:{password}"
         self._is_temporary = directory is None

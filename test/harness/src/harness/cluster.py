@@ -167,6 +167,8 @@ class Cluster(Workspace):
             "ELANUS_CLUSTER_BIND": process.address, "ELANUS_CLUSTER_PORT": str(PEER_PORT), "ELANUS_CLUSTER_SECRET": self.secret,
             "ELANUS_PROXY_BIND": process.address, "ELANUS_PROXY_PORT": str(PORT),
             "ELANUS_MANAGEMENT_BIND": process.address, "ELANUS_COMMON_HTTP_MANAGEMENTPORT": str(MANAGEMENT_PORT)}
+        if not process.address.startswith("127."):  # The network namespaces cannot be reached from outside.
+            process.environment["ELANUS_SECURITY_ALLOWUNPROTECTED"] = "true"
         if self.of("kafka"):
             process.environment["ELANUS_KAFKA_BROKERLIST"] = self.endpoints("kafka")
 

@@ -14,6 +14,7 @@ import io.elanus.dist.backup.CollectionRestore;
 import io.elanus.dist.backup.OnlineBackup;
 import io.elanus.dist.backup.OnlineRestore;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.wire.service.ReplicationRequest.AdmitProtected;
 import io.elanus.wire.service.ReplicationRequest.FindStatus;
 import io.elanus.wire.service.ReplicationResponse;
 import java.io.IOException;
@@ -171,9 +172,10 @@ record BackupCommand(boolean isBackup) implements Command {
       repository.verify(name, terminal);
       terminal.out().println("The backup " + name + " is intact.");
     } else if (invocation.has("collection")) {
+      admit(invocation, repository, name);
       restoreCollection(invocation, repository, name);
     } else {
-      boolean requiresLogin = ReplicationAdmin.stateOf(invocation.client()).requiresLogin();
+      boolean requiresLogin = admit(invocation, repository, name);
       OnlineRestore.run(invocation.client(), repository, name, terminal);
       terminal
           .out()
@@ -191,6 +193,21 @@ record BackupCommand(boolean isBackup) implements Command {
       }
     }
     return true;
+  }
+
+  /// Fails unless the server protects the backup's data as its source did, or is allowed not to.
+  ///
+  /// @return whether the server requires a login
+  private static boolean admit(Invocation invocation, BackupRepository repository, String backup) {
+    boolean requiresLogin = ReplicationAdmin.stateOf(invocation.client()).requiresLogin();
+    if (!requiresLogin && repository.hadLogins(backup)) {
+      ReplicationAdmin.call(
+          invocation.client(),
+          Duration.ofMinutes(1),
+          new AdmitProtected(),
+          ReplicationResponse.class);
+    }
+    return requiresLogin;
   }
 
   private static void restoreCollection(

@@ -5,6 +5,7 @@ import io.elanus.cli.UsageException;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.node.ClusterNode;
+import io.elanus.server.node.Protection;
 import java.util.List;
 import java.util.Optional;
 
@@ -18,7 +19,8 @@ final class CheckCommand {
       Usage: elanus check COMMAND [OPTIONS]
       Validates the options, the configuration file and the environment of a server command, such as
       'proxy', without starting it. Fails if a setting is invalid or would be ignored.
-      Files that the settings name, such as certificates, are not read.\
+      Neither the stored data nor files such as certificates are read, so a client port beyond
+      loopback is valid only with a root password in the settings.\
       """;
 
   private CheckCommand() {}
@@ -37,6 +39,8 @@ final class CheckCommand {
         ServerOptions.parse(kind.get(), args.subList(1, args.size())).orElseThrow();
     Logging.toConsole();
     UserSettings settings = validate(kind.get(), options);
+    new Protection(NodeSettings.bind(settings.settings()), kind.get().hasClients())
+        .checkForNewData();
     settings.warnIfExposed("elanus.management.bind");
     if (kind.get().hasClients()) {
       settings.warnIfExposed("proxy.bind");

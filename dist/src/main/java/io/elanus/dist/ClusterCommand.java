@@ -6,8 +6,10 @@ import io.elanus.base.time.SystemClock;
 import io.elanus.dist.local.ClusterSpec;
 import io.elanus.dist.local.LocalCluster;
 import io.elanus.dist.local.LocalCluster.ProcessInfo;
+import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.ServerConfig;
 import io.elanus.server.config.StartupException;
+import io.elanus.server.node.Protection;
 import io.elanus.server.transport.PortConfig;
 import io.elanus.server.transport.TlsConfig;
 import java.io.IOException;
@@ -48,6 +50,7 @@ final class ClusterCommand {
   private static ClusterSpec specOf(ServerOptions options) throws StartupException {
     Logging.toConsole();
     UserSettings settings = CheckCommand.validate(ServerKind.CLUSTER, options);
+    new Protection(NodeSettings.bind(settings.settings()), /* hasClients= */ true).checkLogins();
     settings.warnIfExposed("proxy.bind");
     settings.warnIfExposed("elanus.management.bind");
     List<String> arguments = new ArrayList<>();

@@ -1,5 +1,6 @@
 package io.elanus.dist;
 
+import io.elanus.server.config.MisspelledSettings;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -19,7 +20,7 @@ import java.util.regex.Pattern;
 /// underscore.
 ///
 /// @param values the settings by key
-/// @param unknown the names of the `ELANUS_` variables that mean nothing
+/// @param unknown the names of the `ELANUS_` and `COMMON_SECURITY` variables that mean nothing
 record EnvironmentSettings(Map<String, String> values, Set<String> unknown) {
   private static final String PREFIX = "ELANUS_";
   private static final String OWN_SECTION = "elanus.";
@@ -69,7 +70,8 @@ record EnvironmentSettings(Map<String, String> values, Set<String> unknown) {
                       .orElse(null)
                   : unprefixed.get(normalize(name));
           if (key == null) {
-            if (isPrefixed && (!value.isEmpty() || SettingGuards.resemblesSecurity(name))) {
+            if ((isPrefixed || name.startsWith("COMMON_SECURITY"))
+                && (!value.isEmpty() || MisspelledSettings.concernsSecurity(name))) {
               unknown.add(name);
             }
           } else if (!value.isEmpty() || keepsEmpty.test(key)) {

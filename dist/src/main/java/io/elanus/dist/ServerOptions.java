@@ -122,7 +122,7 @@ record ServerOptions(
             option(
                 "config",
                 "FILE",
-                "YAML configuration file, like milvus.yaml. Unknown keys cause a warning."))
+                "YAML configuration file, like milvus.yaml. Most unknown keys cause only a warning."))
         .addOption(option("set", "KEY=VALUE", "Overrides one setting. Can be repeated."))
         .addOption(Option.builder("h").longOpt("help").desc("Shows this help.").get());
   }

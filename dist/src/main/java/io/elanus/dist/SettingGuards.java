@@ -2,14 +2,15 @@ package io.elanus.dist;
 
 import io.elanus.base.config.Booleans;
 import io.elanus.base.config.Settings;
+import io.elanus.server.config.MisspelledSettings;
 import io.elanus.server.config.StartupException;
 import java.time.LocalDate;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /// Rejects the mistakes in a configuration file or an environment that would expose or lose data.
 final class SettingGuards {
@@ -19,6 +20,10 @@ final class SettingGuards {
           "elanus.storage.forceStart",
           "elanus.gc.forceOrphanRemoval",
           "elanus.cluster.replaceSecret");
+
+  /// A variable in the syntax of a shell, Compose or Kubernetes.
+  private static final Pattern REFERENCE =
+      Pattern.compile("\\$\\{[A-Za-z_][\\w.]*([-:?=].*)?}|\\$\\([A-Z_][A-Z0-9_]*\\)");
 
   private SettingGuards() {}
 
@@ -39,35 +44,36 @@ final class SettingGuards {
     return lasting.with(resolved);
   }
 
-  /// Throws if one of the `ignored` keys or variables resembles a security setting that is not set.
-  static void rejectMisspelledSecurity(Settings settings, Set<String> ignored)
+  /// Throws if a key of `file` or a variable of `environment` is no setting of any command, but
+  /// resembles a security setting. A variable may merely supply that setting's value, as in `--set
+  /// KEY=$VARIABLE`.
+  static void rejectMisspelled(Settings file, Map<String, String> environment, Settings merged)
       throws StartupException {
-    for (String name : ignored) {
-      for (String key : resembledKeys(name)) {
-        if (settings.get(key) == null) {
-          throw new StartupException(
-              "unknown setting %s; remove it, or set %s (%s)"
-                  .formatted(name, key, EnvironmentSettings.variableOf(key)),
-              null);
-        }
+    MisspelledSettings misspelled = new MisspelledSettings(UserSettings.allKeys());
+    misspelled.reject(file);
+    for (String name :
+        EnvironmentSettings.read(environment, UserSettings.allKeys(), _ -> false).unknown()) {
+      String key = misspelled.securityKeyLike(name).orElse(null);
+      if (key != null && !Objects.equals(environment.get(name), merged.get(key))) {
+        throw new StartupException(
+            "unknown setting %s; remove it, or set %s (%s)"
+                .formatted(name, key, EnvironmentSettings.variableOf(key)),
+            null);
       }
     }
   }
 
-  /// Returns whether an unknown name must reach [#rejectMisspelledSecurity] even without a value.
-  static boolean resemblesSecurity(String name) {
-    return !resembledKeys(name).isEmpty();
-  }
-
-  private static List<String> resembledKeys(String name) {
-    String letters = name.replaceAll("[._]", "");
-    List<String> keys = new ArrayList<>();
-    if (letters.matches("(?i).*(authori[sz]|authentic|securityauth).*")) {
-      keys.add("common.security.authorizationEnabled");
+  /// Throws if a value is a reference such as `${ROOT_PASSWORD}`, which would be a guessable
+  /// password.
+  static void rejectUnexpanded(Settings settings, Set<String> ignored) throws StartupException {
+    for (Map.Entry<String, String> setting : settings.withPrefixRemoved("").entrySet()) {
+      if (REFERENCE.matcher(setting.getValue().strip()).matches()
+          && !ignored.contains(setting.getKey())) {
+        throw new StartupException(
+            "the value of %s refers to a variable, but settings are taken as written; set %s instead"
+                .formatted(setting.getKey(), EnvironmentSettings.variableOf(setting.getKey())),
+            null);
+      }
     }
-    if (letters.matches("(?i).*rootpas.*")) {
-      keys.add("common.security.defaultRootPassword");
-    }
-    return keys;
   }
 }

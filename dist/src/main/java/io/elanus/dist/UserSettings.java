@@ -11,15 +11,15 @@ import io.elanus.dist.local.ClusterSpec;
 import io.elanus.dist.trace.TraceConfig;
 import io.elanus.server.config.ConfigFile;
 import io.elanus.server.config.MemoryConfig;
+import io.elanus.server.config.MisspelledSettings;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -35,6 +35,12 @@ record UserSettings(Settings settings, Set<String> ignored) {
 
   /// Limits the warning, because a complete milvus.yaml has hundreds of unknown keys.
   private static final int SHOWN_KEYS = 10;
+
+  /// Initialized lazily, because a standalone server rarely needs the classes of a cluster's
+  /// stores.
+  private static final class AllKeys {
+    static final Set<String> KEYS = ConfigBinder.knownKeys(declared(ServerKind.CLUSTER));
+  }
 
   /// Returns the configuration records that `kind` reads besides [NodeSettings].
   static List<Class<? extends Record>> additionalTypes(ServerKind kind) {
@@ -70,15 +76,14 @@ record UserSettings(Settings settings, Set<String> ignored) {
 
   /// Reads and merges the settings. An unknown key is an error on the command line, but only a
   /// warning in the file, which may have been written for Milvus, and in the environment, which
-  /// other programs share.
+  /// other programs share. [SettingGuards] has the exceptions.
   static UserSettings merge(ServerKind kind, ServerOptions options) throws StartupException {
     List<Setting> declared = declared(kind);
     Set<String> known = ConfigBinder.knownKeys(declared);
     Predicate<String> keepsEmpty =
         key ->
             declared.stream().anyMatch(setting -> setting.emptyOf(key) != Key.Empty.UNSET)
-                || (SettingGuards.resemblesSecurity(key)
-                    && known.stream().noneMatch(each -> each.startsWith(key)));
+                || isMisspelledSecurity(key);
     Settings fromFile =
         options.config() == null ? Settings.EMPTY : ConfigFile.read(options.config(), keepsEmpty);
     Set<String> unknown = Settings.of(options.overrides()).unknownKeys(known);
@@ -113,11 +118,27 @@ record UserSettings(Settings settings, Set<String> ignored) {
     Settings settings =
         SettingGuards.withDatedOverrides(fromFile.with(environment.values()), today)
             .with(options.overrides());
-    SettingGuards.rejectMisspelledSecurity(settings, ignored);
+    if (!ignored.isEmpty()) {
+      SettingGuards.rejectMisspelled(fromFile, options.environment(), settings);
+    }
+    SettingGuards.rejectUnexpanded(settings, ignored);
     boolean runsNodes =
         kind == ServerKind.NODE || options.processes().containsKey(ClusterSpec.NODE);
     return new UserSettings(
         runsNodes ? ClusterStorageConfig.withNodeDefaults(settings) : settings, ignored);
+  }
+
+  /// Returns the keys of all commands. One file may serve a standalone server and a cluster.
+  static Set<String> allKeys() {
+    return AllKeys.KEYS;
+  }
+
+  /// Such a key must be reported even without a value, which may have been taken for a comment.
+  private static boolean isMisspelledSecurity(String key) {
+    return MisspelledSettings.concernsSecurity(key)
+        && !Settings.of(Map.of(key, "")).unknownKeys(allKeys()).isEmpty()
+        && allKeys().stream()
+            .noneMatch(each -> each.regionMatches(true, 0, key + ".", 0, key.length() + 1));
   }
 
   /// Creates the tracer of the process. The caller closes it.
@@ -138,21 +159,14 @@ record UserSettings(Settings settings, Set<String> ignored) {
     String address = settings.get(key);
     boolean authenticated =
         Boolean.parseBoolean(settings.get("common.security.authorizationEnabled"));
-    if (address == null || authenticated) {
-      return;
-    }
-    try {
-      if (!InetAddress.getByName(address).isLoopbackAddress()) {
-        Main.printMessage(
-            "warning: listening on "
-                + address
-                + " without authentication: anyone who can reach this port can "
-                + (key.equals("proxy.bind")
-                    ? "read and change everything"
-                    : "list and probe all collections"));
-      }
-    } catch (UnknownHostException e) {
-      return; // Startup reports the invalid address.
+    if (address != null && !authenticated && NodeSettings.isBeyondLoopback(address)) {
+      Main.printMessage(
+          "warning: listening on "
+              + address
+              + " without authentication: anyone who can reach this port can "
+              + (key.equals("proxy.bind")
+                  ? "read and change everything"
+                  : "list and probe all collections"));
     }
   }
 }

@@ -1,7 +1,9 @@
 package io.elanus.dist;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.server.embedded.Elanus;
 import io.elanus.server.node.StandaloneNode;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -173,11 +175,52 @@ class CommandLineTest {
   void warnsAboutUnknownKeysInConfigFile() throws IOException {
     Path config =
         Files.writeString(
-            directory.resolve("c.yaml"), "proxy: {port: many}\nminio.ssl: true\npulsar.port: 1\n");
+            directory.resolve("c.yaml"),
+            "proxy: {port: many}\nmq.enablePursuitMode: true\npulsar.port: 1\n");
 
     Outcome outcome = standalone("--config", config.toString());
 
-    assertThat(outcome.err()).contains("minio.ssl").contains("pulsar.port").contains("many");
+    assertThat(outcome.err())
+        .contains("mq.enablePursuitMode")
+        .contains("pulsar.port")
+        .contains("many");
+  }
+
+  @Test
+  void checkRejectsAnUnprotectedClientPortBeyondLoopback() {
+    String logins = "--set=common.security.authorizationEnabled=true";
+    String password = "--set=common.security.defaultRootPassword=Private1";
+    String consent = "elanus.security.allowUnprotected=true";
+
+    for (String command : List.of("standalone", "proxy", "node", "cluster")) {
+      assertOneLine(run("check", command, "--bind=0.0.0.0", password), "without logins", consent);
+      assertOneLine(run("check", command, "--bind=::", logins), "default password", consent);
+      assertThat(run("check", command, "--bind=0.0.0.0", logins, password).code()).isZero();
+      assertThat(run("check", command, "--bind=0.0.0.0", "--set", consent).code()).isZero();
+    }
+    assertThat(run("check", "querynode", "--set=proxy.bind=0.0.0.0").code()).isZero();
+  }
+
+  @Test
+  void backupWithLoginsIsNotRestoredIntoAServerWithoutThem() throws Exception {
+    String backup = directory.resolve("backup").toString();
+    try (Elanus source = Elanus.inMemory(Map.of("common.security.authorizationEnabled", "true"))) {
+      assertThat(
+              run("backup", "--to", backup, "--uri", source.uri(), "--token", "root:Milvus").code())
+          .isZero();
+    }
+    String consent = "elanus.security.allowUnprotected";
+    Path data = directory.resolve("data");
+
+    try (Elanus open = Elanus.start(data)) {
+      assertOneLine(run("restore", "--from", backup, "--uri", open.uri()), consent);
+      assertOneLine(
+          run("restore", "--from", backup, "--uri", open.uri(), "--collection", "any"), consent);
+    }
+    try (Elanus open = Elanus.start(data, Map.of(consent, "true"))) {
+      assertThat(run("restore", "--from", backup, "--uri", open.uri()).code()).isZero();
+    }
+    assertThatThrownBy(() -> Elanus.start(data).close()).hasMessageContaining(consent);
   }
 
   @Test

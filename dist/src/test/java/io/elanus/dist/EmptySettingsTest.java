@@ -137,7 +137,7 @@ class EmptySettingsTest {
     assertThatThrownBy(() -> load("", Map.of("ELANUS_ROOT_PASSWORD", ""), List.of()))
         .hasMessageContaining("unknown setting ELANUS_ROOT_PASSWORD");
     assertThatThrownBy(() -> load("common.security.rootPassword: #Secret1", Map.of(), List.of()))
-        .hasMessageContaining("unknown setting common.security.rootPassword");
+        .hasMessageContaining("common.security.rootPassword: unknown setting");
   }
 
   @Test

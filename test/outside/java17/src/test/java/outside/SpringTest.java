@@ -26,8 +26,12 @@ class SpringTest {
     }
     assertEquals(0, ProcessHandle.current().children().count());
 
-    try (var context = SpringApplication.run(SpringTest.class, "--elanus.settings.proxy.maxDimension=many")) {
-      String message = assertThrows(BeansException.class, () -> context.getBean(ElanusProcess.class)).getMessage();
+    try (var context =
+        SpringApplication.run(
+            SpringTest.class, "--elanus.directory=", "--elanus.settings.proxy.maxDimension=many")) {
+      String message =
+          assertThrows(BeansException.class, () -> context.getBean(ElanusProcess.class))
+              .getMessage();
       assertTrue(message.contains("proxy.maxDimension"), message);
     }
   }

@@ -99,6 +99,11 @@ public final class BackupRepository {
     return read(name).omitted();
   }
 
+  /// Returns whether the data of a backup has required logins.
+  public boolean hadLogins(String name) {
+    return read(name).hadLogins();
+  }
+
   /// Throws unless `next` continues the latest backup, if there is one.
   void checkContinues(BackupManifest next) {
     for (String name : names().reversed()) {

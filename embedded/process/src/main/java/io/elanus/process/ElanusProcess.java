@@ -14,6 +14,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -93,6 +94,16 @@ public final class ElanusProcess implements AutoCloseable {
     }
   }
 
+  /// Unlike its command line, the environment of a process is hidden from other users.
+  private static void pass(String key, String value, ProcessBuilder builder) {
+    if (key.matches("(?i)credential\\..*|.*(password|secret|\\.headers)")) {
+      String name = key.replaceFirst("^elanus\\.", "").replace("_", "__").replace('.', '_');
+      builder.environment().put("ELANUS_" + name.toUpperCase(Locale.ROOT), value);
+    } else {
+      builder.command().addAll(List.of("--set", key + "=" + value));
+    }
+  }
+
   private static ElanusProcess launch(
       Path directory, Map<String, String> settings, boolean isTemporary) throws IOException {
     ProcessBuilder builder =
@@ -104,14 +115,13 @@ public final class ElanusProcess implements AutoCloseable {
             directory.toAbsolutePath().toString());
     Map<String, String> all = new TreeMap<>(DEFAULTS);
     all.putAll(settings);
-    all.forEach((key, value) -> builder.command().addAll(List.of("--set", key + "=" + value)));
+    all.forEach((key, value) -> pass(key, value, builder));
     JVM_VARIABLES.forEach(builder.environment()::remove);
     builder.environment().merge("PATH", "/usr/bin:/bin", (path, system) -> path + ":" + system);
     byte[] random = new byte[16];
     new SecureRandom().nextBytes(random);
     String password = HexFormat.of().formatHex(random);
-    // Unlike its command line, the environment of a process is hidden from other users.
-    builder.environment().put("ELANUS_SECURITY_PRIVATEPASSWORD", password);
+    pass("elanus.security.privatePassword", password, builder);
     ElanusProcess server =
         new ElanusProcess(
             builder.redirectErrorStream(true).start(),

@@ -17,17 +17,29 @@ import org.springframework.core.env.Environment;
 @AutoConfiguration
 @ConditionalOnProperty(name = "elanus.enabled", havingValue = "true", matchIfMissing = true)
 public final class ElanusProcessAutoConfiguration {
+  /// Set by `@SpringBootTest`. Its contexts run side by side and must not see an application's
+  /// data.
+  private static final String IN_TEST =
+      "org.springframework.boot.test.context.SpringBootTestContextBootstrapper";
+
   @Bean
   @Lazy
   @ConditionalOnMissingBean
   ElanusProcess elanusProcess(Environment environment) throws IOException {
-    String directory = environment.getProperty("elanus.directory", "");
+    String directory =
+        environment.getProperty(
+            "elanus.directory", environment.containsProperty(IN_TEST) ? "" : "elanus-data");
     Map<String, String> settings =
         Binder.get(environment)
             .bind("elanus.settings", Bindable.mapOf(String.class, String.class))
             .orElse(Map.of());
-    return directory.isBlank()
-        ? ElanusProcess.temporary(settings)
-        : ElanusProcess.start(Path.of(directory), settings);
+    if (!directory.isBlank()) {
+      return ElanusProcess.start(Path.of(directory), settings);
+    }
+    System.getLogger(getClass().getName())
+        .log(
+            System.Logger.Level.WARNING,
+            "elanus.directory is empty, so the data is discarded when the application stops");
+    return ElanusProcess.temporary(settings);
   }
 }

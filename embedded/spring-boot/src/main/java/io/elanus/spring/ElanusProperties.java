@@ -7,8 +7,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /// The application properties with the prefix `elanus`.
 ///
-/// @param directory the data directory, or null to keep all data in memory. It is a string because
-///   Spring resolves a `Path` against the class path first.
+/// @param directory the data directory, empty to keep all data in memory, or null for the default.
+///   It is a string because Spring resolves a `Path` against the class path first.
 /// @param settings server settings by the keys of docs/reference/settings.md
 @ConfigurationProperties("elanus")
 public record ElanusProperties(

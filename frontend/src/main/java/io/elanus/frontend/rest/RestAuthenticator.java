@@ -6,6 +6,8 @@ import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.Peer;
 import io.elanus.wire.http.HttpCall;
+import java.nio.CharBuffer;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.concurrent.CompletableFuture;
@@ -59,13 +61,26 @@ public final class RestAuthenticator {
     }
     if (!header.startsWith("Basic ")) {
       return Credentials.parse(
-          header.startsWith("Bearer ") ? header.substring("Bearer ".length()) : header);
+          decode(header.startsWith("Bearer ") ? header.substring("Bearer ".length()) : header));
     }
     try {
       byte[] token = Base64.getDecoder().decode(header.substring("Basic ".length()).strip());
       return Credentials.parse(new String(token, StandardCharsets.UTF_8));
     } catch (IllegalArgumentException e) {
       return null;
+    }
+  }
+
+  /// A header has one character per byte. curl and Go send a token in UTF-8, but Python and
+  /// browsers in Latin-1, whose letters practically never form valid UTF-8.
+  private static String decode(String token) {
+    try {
+      return StandardCharsets.UTF_8
+          .newDecoder()
+          .decode(StandardCharsets.ISO_8859_1.newEncoder().encode(CharBuffer.wrap(token)))
+          .toString();
+    } catch (CharacterCodingException _) {
+      return token;
     }
   }
 }

@@ -8,11 +8,13 @@ import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.frontend.accesslog.AccessLogConfig;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.role.coord.context.CoordConfig;
+import io.elanus.role.coord.context.ProtectionConfig;
 import io.elanus.role.coord.imports.ImportConfig;
 import io.elanus.role.coord.load.LoadConfig;
 import io.elanus.role.coord.replication.ReplicationConfig;
 import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.role.data.DataConfig;
+import io.elanus.role.proxy.access.AccessConfig;
 import io.elanus.role.proxy.context.ProxyConfig;
 import io.elanus.role.proxy.quota.RateTable;
 import io.elanus.role.query.QueryConfig;
@@ -27,8 +29,11 @@ import io.elanus.server.rpc.ReplicationTlsConfig;
 import io.elanus.server.transport.BrowserConfig;
 import io.elanus.server.transport.PortConfig;
 import io.elanus.server.transport.TlsConfig;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /// The configuration record of every component, bound from one set of settings.
 public record NodeSettings(
@@ -74,6 +79,21 @@ public record NodeSettings(
   /// unsupported setting.
   public static NodeSettings bind(Settings settings) {
     UnsupportedSettings.reject(settings);
-    return ConfigBinder.bind(NodeSettings.class, settings);
+    boolean isExposed =
+        isBeyondLoopback(ConfigBinder.bind(PortConfig.class, settings).bind())
+            && !ConfigBinder.bind(ProtectionConfig.class, settings).allowsUnprotected();
+    return ConfigBinder.bind(
+        NodeSettings.class,
+        settings.with(Map.of(AccessConfig.EXPOSED, Boolean.toString(isExposed))));
+  }
+
+  /// Returns whether other machines may reach the listen address `host`. One that cannot be
+  /// resolved now may be resolved later, so it counts as reachable.
+  public static boolean isBeyondLoopback(String host) {
+    try {
+      return !InetAddress.getByName(host).isLoopbackAddress();
+    } catch (UnknownHostException _) {
+      return true;
+    }
   }
 }

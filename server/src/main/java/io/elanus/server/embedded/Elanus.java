@@ -1,8 +1,11 @@
 package io.elanus.server.embedded;
 
+import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.server.config.MemoryConfig;
+import io.elanus.server.config.MisspelledSettings;
+import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.node.StandaloneNode;
 import java.io.IOException;
@@ -64,7 +67,8 @@ public final class Elanus implements AutoCloseable {
   /// @param settings values by the keys of docs/reference/settings.md. They override the embedded
   ///   defaults: a free client port, no management port and a reduced memory budget.
   /// @throws IOException if startup fails
-  /// @throws io.elanus.base.error.DbException `PARAMETER_INVALID` if a setting has an invalid value
+  /// @throws io.elanus.base.error.DbException `PARAMETER_INVALID` if a setting has an invalid
+  ///   value, or if an unknown key resembles a security setting or begins with `elanus.`
   public static Elanus start(Path directory, Map<String, String> settings) throws IOException {
     Objects.requireNonNull(directory, "directory");
     try {
@@ -100,7 +104,9 @@ public final class Elanus implements AutoCloseable {
     defaults.put("proxy.port", "0");
     defaults.put("common.http.managementPort", "-1");
     defaults.put(MemoryBudget.SETTING, Long.toString(MemoryConfig.embeddedBudgetMb()));
-    return Settings.of(defaults).with(settings);
+    Settings complete = Settings.of(defaults).with(settings);
+    new MisspelledSettings(ConfigBinder.knownKeys(NodeSettings.declared())).reject(complete);
+    return complete;
   }
 
   /// Returns the URI for gRPC and REST clients, such as `http://127.0.0.1:40123`.

@@ -71,7 +71,7 @@ public final class MetadataRecovery {
 
   private static final Pattern LEFTOVER =
       Pattern.compile(
-          "session/(id-allocation|id-offset|secret|health/.*)|coord/leader|(balance/channel|wal/fence)/.*");
+          "session/(id-allocation|id-offset|secret|health/.*)|coord/leader|store/logins|(balance/channel|wal/fence)/.*");
 
   /// The summary of a checkpoint that a recovery would restore.
   ///

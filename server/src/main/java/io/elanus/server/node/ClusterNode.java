@@ -1,8 +1,6 @@
 package io.elanus.server.node;
 
 import io.elanus.base.config.Settings;
-import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.fs.DiskBudget;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.SystemThreads;
@@ -38,7 +36,6 @@ import io.elanus.server.transport.PortServer;
 import io.elanus.wire.http.HttpReply;
 import io.elanus.wire.service.NodeService;
 import io.elanus.wire.service.QueryCoordService;
-import io.elanus.wire.status.WireStatus;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -48,7 +45,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +57,6 @@ import org.slf4j.LoggerFactory;
 /// Thread-safe.
 public final class ClusterNode extends ServerNode {
   private static final Logger log = LoggerFactory.getLogger(ClusterNode.class);
-  private static final long STARTUP_TIMEOUT_SECONDS = 60;
   private static final int CONNECT_ATTEMPTS = 4;
   private static final long LEAVE_TIMEOUT_SECONDS = 1;
 
@@ -107,6 +102,8 @@ public final class ClusterNode extends ServerNode {
     checkSettings(settings);
     InternalAuth auth = internalAuth();
     checkAddresses(cluster);
+    Protection protection = new Protection(settings, roles.contains(Role.PROXY));
+    protection.checkLogins();
     SystemThreads threads = runtime.threads();
     StorageMonitor monitor = runtime.storageMonitor();
     StorageBackends storage = runtime.register(opener.open(threads));
@@ -114,6 +111,7 @@ public final class ClusterNode extends ServerNode {
     storage.exportCertificates(runtime.certificates());
     runtime.certificates().watch("internal", auth.serverTls());
     checkFormats(storage);
+    protection.check(storage.meta());
     NodeId id = await(Session.newNodeId(storage.meta()), "the metadata store");
     GrpcConnector connector =
         runtime.register(
@@ -143,6 +141,7 @@ public final class ClusterNode extends ServerNode {
     monitorDisks(storage, monitor);
     checkStores(storage, id);
     join(storage, process);
+    protection.remember(storage.meta());
     if (roles.contains(Role.QUERY_NODE) && process.leader().hadLeaderWithin(Duration.ZERO)) {
       replicas.start();
     }
@@ -243,7 +242,7 @@ public final class ClusterNode extends ServerNode {
 
   private void awaitWal(StorageBackends storage) throws StartupException {
     if (roles.contains(Role.STREAMING_NODE)) {
-      await(storage.wal().checkReachable(Duration.ofSeconds(STARTUP_TIMEOUT_SECONDS)), "the WAL");
+      await(storage.wal().checkReachable(Duration.ofSeconds(RESPONSE_TIMEOUT_SECONDS)), "the WAL");
       await(storage.wal().checkRetention(settings.coord().channels().prefix()), "the WAL");
     }
   }
@@ -368,27 +367,6 @@ public final class ClusterNode extends ServerNode {
       return server.port();
     } catch (IOException e) {
       throw internalListenAddress(cluster).bindFailure(e);
-    }
-  }
-
-  private static <T> T await(Future<T> future, String service) throws StartupException {
-    try {
-      return future.get(STARTUP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
-    } catch (ExecutionException e) {
-      DbException cause = WireStatus.classify(e);
-      String action =
-          cause.code() == ErrorCode.DATA_INTEGRITY
-                  || cause.code() == ErrorCode.OPERATION_UNSUPPORTED
-              ? "cannot use "
-              : "cannot connect to ";
-      throw new StartupException(action + service + ": " + cause.getMessage(), cause);
-    } catch (TimeoutException e) {
-      throw new StartupException(
-          service + " did not respond within " + STARTUP_TIMEOUT_SECONDS + " s; is it reachable?",
-          e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new StartupException("interrupted while starting", e);
     }
   }
 

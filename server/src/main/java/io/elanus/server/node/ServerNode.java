@@ -1,5 +1,7 @@
 package io.elanus.server.node;
 
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.SystemClock;
 import io.elanus.base.trace.Tracer;
@@ -10,7 +12,12 @@ import io.elanus.server.config.StartupException;
 import io.elanus.server.management.LogLevel;
 import io.elanus.server.status.NodeReporter;
 import io.elanus.server.status.NodeStatus;
+import io.elanus.wire.status.WireStatus;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
 /// A server process on the real network: its startup, ports and shutdown, whichever roles it runs.
@@ -18,6 +25,8 @@ import java.util.function.Supplier;
 /// Thread-safe.
 public abstract sealed class ServerNode implements AutoCloseable
     permits ClusterNode, StandaloneNode {
+  static final long RESPONSE_TIMEOUT_SECONDS = 60;
+
   final NodeSettings settings;
   final ServerRuntime runtime;
   private long startupMs;
@@ -45,6 +54,28 @@ public abstract sealed class ServerNode implements AutoCloseable
     }
     startupMs = (SystemClock.INSTANCE.nanoTime() - startNanos) / 1_000_000;
     runtime.logStarted(data, startupMs);
+  }
+
+  /// Waits for the response of a store or of the cluster, which `service` names in the error.
+  static <T> T await(Future<T> future, String service) throws StartupException {
+    try {
+      return future.get(RESPONSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    } catch (ExecutionException e) {
+      DbException cause = WireStatus.classify(e);
+      String action =
+          cause.code() == ErrorCode.DATA_INTEGRITY
+                  || cause.code() == ErrorCode.OPERATION_UNSUPPORTED
+              ? "cannot use "
+              : "cannot connect to ";
+      throw new StartupException(action + service + ": " + cause.getMessage(), cause);
+    } catch (TimeoutException e) {
+      throw new StartupException(
+          service + " did not respond within " + RESPONSE_TIMEOUT_SECONDS + " s; is it reachable?",
+          e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new StartupException("interrupted while starting", e);
+    }
   }
 
   final NodeReporter newReporter(NodeStatus status, List<Role> roles, Supplier<String> address) {

@@ -105,24 +105,29 @@ public final class StandaloneNode extends ServerNode {
   /// Starts the server, in memory if `path` is null.
   private void start(@Nullable Path path, Runnable onLocked) throws StartupException {
     runtime.checkAddresses(/* withClients= */ true);
+    Protection protection = new Protection(settings, /* hasClients= */ true);
+    protection.checkLogins();
     DataDirectory directory = path == null ? null : runtime.register(DataDirectory.open(path));
     onLocked.run();
-    startRoles(directory);
+    startRoles(directory, protection);
     if (path != null) {
       PrivateDirectory.warnIfPublic(path);
     }
   }
 
-  private void startRoles(@Nullable DataDirectory directory) throws StartupException {
+  private void startRoles(@Nullable DataDirectory directory, Protection protection)
+      throws StartupException {
     Threads threads = runtime.threads();
     OpenStorageBackends storage =
         directory == null
             ? runtime.register(OpenStorageBackends.inMemory(threads))
             : openStorage(directory);
     runtime.storageMonitor(); // Also watches the clock, and must exist before other threads use it.
+    protection.check(storage.meta()); // Before the roles, whose replication would send data.
     StandaloneRoles roles =
         runtime.register(new StandaloneRoles(runtime.host(runtime::onFault), storage, settings));
     await(roles);
+    protection.remember(storage.meta());
     startedRoles = roles;
     if (directory != null) {
       runtime.register(() -> prepareStop(roles)); // Runs after the ports have closed.

@@ -773,6 +773,8 @@ class ClusterNodeIT {
           .isEqualTo(password.equals("wrong") ? 401 : 200);
     }
 
+    assertThatThrownBy(() -> start(Role.PROXY)).hasMessageContaining("protected by logins");
+
     int port = URI.create("//" + activeCoordinator().internalAddress()).getPort();
     CatalogService stranger =
         register(new LoopbackNetwork("stranger")).connect(port).client(CatalogService.class);

@@ -201,6 +201,7 @@ class OldDataDirectoryIT {
         data,
         Map.of(
             "common.security.authorizationEnabled", String.valueOf(authorization),
+            "elanus.security.allowUnprotected", String.valueOf(!authorization),
             "rootCoord.dmlChannelNum", "2",
             // With a target, so few rows would be scanned and the stored graphs never read.
             "elanus.search.recall", "0",

@@ -186,13 +186,17 @@ final class KafkaTopics {
   }
 
   /// Describes a topic with `replicas`, or with the brokers' defaults if that is negative.
-  private static NewTopic newTopic(String topic, int replicas, Map<String, String> settings) {
+  static NewTopic newTopic(String topic, int replicas, Map<String, String> settings) {
     if (replicas < 0) {
       return new NewTopic(topic, Optional.of(1), Optional.empty()).configs(settings);
     }
     Map<String, String> all = new HashMap<>(settings);
     int minInSync = replicas < SAFE_REPLICAS ? 1 : SAFE_MIN_IN_SYNC;
     all.put(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, Integer.toString(minInSync));
+    if (replicas == 1) {
+      // No other copy would survive a power failure.
+      all.put(TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG, "1");
+    }
     return new NewTopic(topic, /* numPartitions= */ 1, (short) replicas).configs(all);
   }
 

@@ -68,6 +68,14 @@ class KafkaSettingsTest {
   }
 
   @Test
+  void topicWithoutASecondReplicaSyncsEveryRecord() {
+    assertThat(KafkaTopics.newTopic("log", 1, Map.of()).configs())
+        .containsEntry("flush.messages", "1");
+    assertThat(KafkaTopics.newTopic("log", 3, Map.of()).configs())
+        .doesNotContainKey("flush.messages");
+  }
+
+  @Test
   void recognizesTopicsThatCannotLoseABroker() {
     assertThat(KafkaTopics.weakness(3, topic(2, /* unclean= */ false))).isNull();
     assertThat(KafkaTopics.weakness(3, topic(1, /* unclean= */ false))).isNotNull();

@@ -213,8 +213,7 @@ export function RowForm({db, collection, rowKey, session, onClose}) {
       <${Field} label="Dynamic keys">
         <textarea name="$meta" rows="3" spellcheck=${false} placeholder=${'{"color": "red"}'} onInput=${event => setDynamicText(event.target.value)}
                   value=${dynamicText ?? (Object.keys(dynamic).length > 0 ? JSON.stringify(dynamic, null, 2) : '')} />
-      <//>`}
-    ${!isNew && collection.autoId && html`<small>The row receives a new primary key, because this collection generates them.</small>`}`;
+      <//>`}`;
   return html`
     <${Confirmation} verb=${isNew ? 'Insert' : 'Save'} title=${isNew ? 'Insert a row' : `Edit row ${rowKey}`} run=${run} onClose=${onClose}>
       <${ModelOffer} model=${model} session=${session}>A new text cannot be stored until the model that embeds it is installed.<//>

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// @param origin the deployment, or null in the backup of a resync
 /// @param omitted the qualified names of the collections that were left out, because a job had
 ///   added only some of its rows
+/// @param hadLogins whether the data has required logins, so that a server without them refuses it
 public record BackupManifest(
     HybridTs ts,
     int version,
@@ -37,7 +38,8 @@ public record BackupManifest(
     List<SegmentMeta> segments,
     List<DeltaLogMeta> deltas,
     @Nullable Origin origin,
-    List<String> omitted) {
+    List<String> omitted,
+    boolean hadLogins) {
   /// The key under which [ReplicationRequest.ReadBackup] serves the manifest's JSON.
   public static final String KEY = "manifest";
 

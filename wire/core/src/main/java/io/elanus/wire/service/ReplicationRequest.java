@@ -65,6 +65,10 @@ public sealed interface ReplicationRequest {
   /// Releases the files of the backup `id`, and records the time if it is `complete`.
   record EndBackup(long id, boolean complete) implements ReplicationRequest {}
 
+  /// Prepares a cluster without logins for data from a backup that had them, which it then
+  /// remembers. Fails with PARAMETER_INVALID unless its settings allow that.
+  record AdmitProtected() implements ReplicationRequest {}
+
   /// Makes an empty cluster read-only and ready for the backup with the timestamp `ts`, whose files
   /// need `idCount` ids, or resumes that restore. Returns a [ReplicationResponse.RestoreTarget].
   ///

@@ -56,6 +56,11 @@ record SegmentQueries(
   /// since they were listed.
   RowCount countRows(CountRows request, Map<VChannel, List<UnflushedSegment>> unflushed) {
     CollectionMeta collection = requireCollection(request.collectionId());
+    // Searches and queries need no such check, because a copy loads its collections last.
+    if (catalog.replicationState().copyId() != 0 && !request.flushedOnly()) {
+      throw DbException.invalid(
+          "cannot count the rows of a cluster whose restore or initial copy is incomplete");
+    }
     CollectionSegments state = segments.of(collection.id());
     // The segments of a dropped partition stay live for a moment.
     Set<PartitionId> partitions =

@@ -145,7 +145,12 @@ final class BackupSource {
             deps.call(
                 caller,
                 SyncPoints.MAX_WAIT,
-                _ -> deps.loop().blocking(() -> WireJson.write(manifestOf(capture, start, own)))))
+                _ ->
+                    deps.hadLogins()
+                        .thenCompose(hadLogins ->
+                            deps.loop()
+                                .blocking(() ->
+                                    WireJson.write(manifestOf(capture, start, own, hadLogins))))))
         .thenApply(manifest -> {
           renew(id).manifest = manifest;
           return new AllocatedIds(id);
@@ -180,14 +185,15 @@ final class BackupSource {
 
   /// The sync point has another tick on each PChannel, and all of them are complete up to the
   /// lowest.
-  private BackupManifest manifestOf(SyncPoints.Capture capture, HybridTs start, Origin own) {
+  private BackupManifest manifestOf(
+      SyncPoints.Capture capture, HybridTs start, Origin own, boolean hadLogins) {
     HybridTs ts =
         Collections.min(capture.copies().values().stream().map(AckedBroadcast.Copy::tick).toList());
     if (start.isAfter(ts)) {
       throw DbException.withMessageSuffix(
           ErrorCode.TOO_MANY_REQUESTS, "a channel is behind the start of the backup");
     }
-    return manifestOf(deps, capture.image(), capture.files(), ts, own);
+    return manifestOf(deps, capture.image(), capture.files(), ts, own, hadLogins);
   }
 
   /// Returns the manifest of those collections of `catalog` that have an entry in `pinned`.
@@ -196,7 +202,8 @@ final class BackupSource {
       CatalogImage catalog,
       Map<CollectionId, SnapshotMeta.Contents> pinned,
       HybridTs ts,
-      @Nullable Origin origin) {
+      @Nullable Origin origin,
+      boolean hadLogins) {
     CatalogImage image = catalog.withOnly(pinned.keySet());
     Collection<SnapshotMeta.Contents> contents = pinned.values();
     VChannel control = deps.pchannels().getFirst().controlChannel();
@@ -224,7 +231,8 @@ final class BackupSource {
         catalog.collections().stream()
             .filter(each -> !pinned.containsKey(each.id()))
             .map(CollectionMeta::qualifiedName)
-            .toList());
+            .toList(),
+        hadLogins);
   }
 
   CompletableFuture<BackupObjects> list(ListBackup request) {

@@ -17,6 +17,7 @@ import io.elanus.role.coord.broadcast.BroadcastRouter;
 import io.elanus.role.coord.broadcast.Broadcaster;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.context.CoordinatorContext;
+import io.elanus.role.coord.context.ProtectionConfig;
 import io.elanus.role.coord.datacoord.SegmentTransfer;
 import io.elanus.role.coord.imports.ImportCoord;
 import io.elanus.role.coord.scrub.Scrubber;
@@ -39,6 +40,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -212,11 +214,17 @@ public record ReplicationDeps(
     return Futures.allAsList(logs);
   }
 
-  /// Summarizes the local data.
   boolean requiresLogin() {
     return context.deps().config().users().requiresLogin();
   }
 
+  /// Returns whether the data has ever required logins.
+  CompletableFuture<Boolean> hadLogins() {
+    return loop.onLoop(context.store().get(ProtectionConfig.HAD_LOGINS_KEY))
+        .thenApply(Optional::isPresent);
+  }
+
+  /// Summarizes the local data.
   Contents contents() {
     return new Contents(
         catalog.databases().size() - 1,

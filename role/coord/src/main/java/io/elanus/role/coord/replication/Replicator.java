@@ -18,6 +18,7 @@ import io.elanus.wire.meta.ReplicationState.Target;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService.DamagedFile;
 import io.elanus.wire.service.ReplicationRequest;
+import io.elanus.wire.service.ReplicationRequest.AdmitProtected;
 import io.elanus.wire.service.ReplicationRequest.AllocateIds;
 import io.elanus.wire.service.ReplicationRequest.AwaitSyncPoint;
 import io.elanus.wire.service.ReplicationRequest.BeginBackup;
@@ -284,6 +285,7 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
       case ListBackup r -> backups.list(r);
       case ReadBackup r -> backups.read(r);
       case EndBackup r -> r.complete() ? backups.complete(r.id()) : backups.end(r.id());
+      case AdmitProtected _ -> restores.admitProtected(shared.config().protection());
       case BeginRestore r -> restores.begin(context, r);
       case VerifyUpload r -> onUpload(r.copyId(), r.path(), () -> receiver.verify(r.path()));
       case RestoreSegmentAsOf r -> restores.restore(context, r);

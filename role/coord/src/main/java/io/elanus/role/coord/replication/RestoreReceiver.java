@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.secret.Bcrypt;
 import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.context.ProtectionConfig;
 import io.elanus.role.coord.segment.ObjectPaths;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageCodec;
@@ -34,6 +35,15 @@ import java.util.concurrent.CompletableFuture;
 /// Confined to the replication loop.
 record RestoreReceiver(ReplicationDeps deps, CopyReceiver copies, BackupSource backups) {
   private static final int MAX_IDS = 1 << 26;
+
+  CompletableFuture<?> admitProtected(ProtectionConfig protection) {
+    if (!protection.allowsUnprotected()) {
+      throw DbException.invalid(
+          "the backup is protected by logins, but the server requires none; "
+              + ProtectionConfig.REMEDY);
+    }
+    return deps.context().store().put(ProtectionConfig.HAD_LOGINS_KEY, new byte[0]);
+  }
 
   CompletableFuture<?> begin(CallContext context, BeginRestore request) {
     deps.requireVersionToRestore(request.version());

@@ -85,8 +85,12 @@ record ResyncBackup(ReplicationDeps deps) {
     return deps.segments()
         .pin(image.collections(), ticks, Jobs.NONE)
         .thenCompose(files ->
-            deps.loop()
-                .blocking(() -> BackupSource.manifestOf(deps, image, files, ts, /* origin= */ null))
+            deps.hadLogins()
+                .thenCompose(hadLogins ->
+                    deps.loop()
+                        .blocking(() ->
+                            BackupSource.manifestOf(
+                                deps, image, files, ts, /* origin= */ null, hadLogins)))
                 .thenCompose(this::store)
                 .whenComplete((_, _) -> deps.segments().unpin(files)));
   }
@@ -127,7 +131,8 @@ record ResyncBackup(ReplicationDeps deps) {
         all.segments().stream().filter(each -> !damaged.contains(FileCopy.of(each))).toList(),
         all.deltas().stream().filter(each -> !damaged.contains(FileCopy.of(each))).toList(),
         all.origin(),
-        all.omitted());
+        all.omitted(),
+        all.hadLogins());
   }
 
   /// Returns false if the original is damaged.

@@ -28,6 +28,10 @@ public record AccessConfig(
             doc =
                 "Initial password of the root user. Also replaces the default password in existing data, but no other.")
         String rootPassword,
+    // Derived from other settings: whether the client port listens beyond loopback and must be
+    // protected. The default password of root is then rejected, also if a primary has sent it.
+    @Key(value = AccessConfig.EXPOSED, defaultValue = "false", doc = Key.INTERNAL)
+        boolean isExposed,
     @Key(
             value = "common.security.superUsers",
             defaultValue = "",
@@ -67,6 +71,9 @@ public record AccessConfig(
             defaultValue = "1024",
             doc = "Maximum length of a role description, in bytes.")
         int maxRoleDescriptionLength) {
+  /// The key of [#isExposed].
+  public static final String EXPOSED = "elanus.proxy.exposed";
+
   /// Attempts to guess the private password are not throttled, so it must be long.
   private static final int MIN_PRIVATE_CHARS = 32;
 
@@ -80,7 +87,12 @@ public record AccessConfig(
 
   /// Returns whether root's public password is rejected, even if the coordinator still has it.
   boolean rejectsPublicPassword() {
-    return !privatePassword.isEmpty() || !rootPassword.equals(UserMeta.DEFAULT_ROOT_PASSWORD);
+    return isExposed || !privatePassword.isEmpty() || hasConfiguredPassword();
+  }
+
+  /// Returns whether the settings give root a lasting password other than the public one.
+  public boolean hasConfiguredPassword() {
+    return !rootPassword.equals(UserMeta.DEFAULT_ROOT_PASSWORD);
   }
 
   /// Omits the passwords.

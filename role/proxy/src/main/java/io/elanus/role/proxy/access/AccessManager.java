@@ -102,6 +102,10 @@ public final class AccessManager implements Authenticator, AutoCloseable {
     }
     checkPassword(password);
     Credentials newCredentials = new Credentials(name, password);
+    if (config.isExposed() && newCredentials.isPublic()) {
+      throw DbException.invalid(
+          "root cannot have the publicly known default password while the client port listens beyond loopback");
+    }
     Function<String, DdlRequest> change =
         hash -> new DdlRequest.UpdateCredential(name, hash, description);
     if (config.isSuperUser(context.caller().user())) {

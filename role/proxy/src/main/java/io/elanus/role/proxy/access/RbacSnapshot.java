@@ -52,8 +52,7 @@ final class RbacSnapshot {
               config.privatePassword().getBytes(StandardCharsets.UTF_8))) {
         return CompletableFuture.completedFuture(true);
       }
-      // Bcrypt repeats a password with NUL as the separator, so repetitions have the same hash.
-      if ((password + '\0').startsWith(UserMeta.DEFAULT_ROOT_PASSWORD + '\0')) {
+      if (credentials.isPublic()) {
         user = null;
       }
     }

@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.api;
 
+import io.elanus.wire.meta.UserMeta;
 import org.jspecify.annotations.Nullable;
 
 /// A user name and a plaintext password.
@@ -11,6 +12,13 @@ public record Credentials(String user, String password) {
     return colon < 0
         ? null
         : new Credentials(token.substring(0, colon), token.substring(colon + 1));
+  }
+
+  /// Returns whether these are the publicly known default credentials of root.
+  public boolean isPublic() {
+    // Bcrypt repeats a password with NUL as the separator, so repetitions have the same hash.
+    return user.equals(UserMeta.ROOT)
+        && (password + '\0').startsWith(UserMeta.DEFAULT_ROOT_PASSWORD + '\0');
   }
 
   @Override

@@ -36,7 +36,8 @@ import org.springframework.context.support.GenericApplicationContext;
 
 class VectorStoreTest {
   private static final String LOGINS = "elanus.settings.common.security.authorizationEnabled=true";
-  private static final String ROOT_PASSWORD = "elanus.settings.common.security.defaultRootPassword=change-this";
+  private static final String ROOT_PASSWORD =
+      "elanus.settings.common.security.defaultRootPassword=change-this";
 
   @EnableAutoConfiguration
   static class Application {}
@@ -50,13 +51,18 @@ class VectorStoreTest {
     }
   }
 
-  /// Starts an application. Properties that do not begin with `elanus` or `spring` are those of Spring AI's store.
-  private static ConfigurableApplicationContext start(Consumer<GenericApplicationContext> beans, String... properties) {
+  /// Starts an application. Properties that do not begin with `elanus` or `spring` are those of
+  /// Spring AI's store.
+  private static ConfigurableApplicationContext start(
+      Consumer<GenericApplicationContext> beans, String... properties) {
     String[] arguments =
         Arrays.stream(properties)
-            .map(property -> (property.matches("(elanus|spring).*") ? "--" : "--spring.ai.vectorstore.milvus.") + property)
+            .map(property ->
+                (property.matches("(elanus|spring).*") ? "--" : "--spring.ai.vectorstore.milvus.")
+                    + property)
             .toArray(String[]::new);
     return new SpringApplicationBuilder(Application.class, WordCountModel.class)
+        .properties("elanus.directory=")
         .initializers(context -> beans.accept((GenericApplicationContext) context))
         .run(arguments);
   }
@@ -70,12 +76,15 @@ class VectorStoreTest {
   }
 
   private static void assertAddsAndFinds(ConfigurableApplicationContext context) {
-    context.getBean(VectorStore.class).add(List.of(new Document("a boat leaves"), new Document("the sea is deep")));
+    context
+        .getBean(VectorStore.class)
+        .add(List.of(new Document("a boat leaves"), new Document("the sea is deep")));
     assertEquals("the sea is deep", find(context, "deep sea"));
   }
 
   private static void assertFailsToStart(String expected, String... properties) {
-    String message = assertThrows(RuntimeException.class, () -> start(properties).close()).getMessage();
+    String message =
+        assertThrows(RuntimeException.class, () -> start(properties).close()).getMessage();
     assertTrue(message.contains(expected), message);
   }
 
@@ -95,7 +104,8 @@ class VectorStoreTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"elanus.enabled=true", "spring.main.lazy-initialization=true", "client.host="})
+  @ValueSource(
+      strings = {"elanus.enabled=true", "spring.main.lazy-initialization=true", "client.host="})
   void usesTheEmbeddedServer(String property) throws Exception {
     try (var context = start(property)) {
       assertAddsAndFinds(context);
@@ -119,7 +129,9 @@ class VectorStoreTest {
       port = free.getLocalPort();
     }
 
-    try (var context = start("elanus.settings.proxy.port=" + port, "client.host=localhost", "client.port=" + port)) {
+    try (var context =
+        start(
+            "elanus.settings.proxy.port=" + port, "client.host=localhost", "client.port=" + port)) {
       assertAddsAndFinds(context);
     }
   }
@@ -160,15 +172,18 @@ class VectorStoreTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"client.username=guest", "client.password=wrong", "client.token=guest:wrong"})
+  @ValueSource(
+      strings = {"client.username=guest", "client.password=wrong", "client.token=guest:wrong"})
   void neverReplacesCredentialsWithThoseOfRoot(String property) {
     assertFailsToStart("auth check failure", LOGINS, ROOT_PASSWORD, property);
   }
 
   @Test
   void createsItsDatabaseOverTls(@TempDir Path directory) throws Exception {
-    String script = "openssl req -x509 -newkey rsa:2048 -nodes -keyout key.pem -out cert.pem -subj /CN=test -addext subjectAltName=DNS:test";
-    assertEquals(0, new ProcessBuilder(script.split(" ")).directory(directory.toFile()).start().waitFor());
+    String script =
+        "openssl req -x509 -newkey rsa:2048 -nodes -keyout key.pem -out cert.pem -subj /CN=test -addext subjectAltName=DNS:test";
+    assertEquals(
+        0, new ProcessBuilder(script.split(" ")).directory(directory.toFile()).start().waitFor());
 
     try (var context =
         start(
@@ -198,7 +213,8 @@ class VectorStoreTest {
     }
 
     /// The schema is created there only on request, as without the starter.
-    private void assertUsesTheOtherServer(Consumer<GenericApplicationContext> beans, String... properties) throws Exception {
+    private void assertUsesTheOtherServer(
+        Consumer<GenericApplicationContext> beans, String... properties) throws Exception {
       start(beans, properties).close();
       assertFalse(hasCollection(other.uri(), "default"));
 
@@ -212,25 +228,37 @@ class VectorStoreTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"client.host=127.0.0.1 client.port=%d", "client.port=%d", "client.uri=http://127.0.0.1:%d"})
+    @ValueSource(
+        strings = {
+          "client.host=127.0.0.1 client.port=%d",
+          "client.port=%d",
+          "client.uri=http://127.0.0.1:%d"
+        })
     void usesTheAddressInTheProperties(String properties) throws Exception {
       assertUsesTheOtherServer(_ -> {}, properties.formatted(port()).split(" "));
     }
 
     @Test
     void usesTheConnectionDetailsOfTheApplication() throws Exception {
-      assertUsesTheOtherServer(beans -> beans.registerBean(Address.class, () -> new Address("127.0.0.1", port())));
+      assertUsesTheOtherServer(
+          beans -> beans.registerBean(Address.class, () -> new Address("127.0.0.1", port())));
     }
 
     @Test
     void usesTheClientOfTheApplication() throws Exception {
       var connection = ConnectParam.newBuilder().withUri(other.uri()).build();
-      assertUsesTheOtherServer(beans -> beans.registerBean(MilvusServiceClient.class, () -> new MilvusServiceClient(connection)));
+      assertUsesTheOtherServer(beans ->
+          beans.registerBean(MilvusServiceClient.class, () -> new MilvusServiceClient(connection)));
     }
 
     @Test
     void startsNoServerIfDisabled() {
-      try (var context = start("elanus.enabled=false", "client.port=" + port(), "initialize-schema=true", "embedding-dimension=64")) {
+      try (var context =
+          start(
+              "elanus.enabled=false",
+              "client.port=" + port(),
+              "initialize-schema=true",
+              "embedding-dimension=64")) {
         assertAddsAndFinds(context);
         assertEquals(0, context.getBeanNamesForType(Elanus.class).length);
       }

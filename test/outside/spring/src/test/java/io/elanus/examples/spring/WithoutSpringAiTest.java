@@ -12,9 +12,11 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 class WithoutSpringAiTest {
   @Test
   void startsTheServer() {
-    assertThrows(ClassNotFoundException.class, () -> Class.forName("org.springframework.ai.vectorstore.VectorStore"));
+    assertThrows(
+        ClassNotFoundException.class,
+        () -> Class.forName("org.springframework.ai.vectorstore.VectorStore"));
 
-    try (var context = SpringApplication.run(WithoutSpringAiTest.class)) {
+    try (var context = SpringApplication.run(WithoutSpringAiTest.class, "--elanus.directory=")) {
       assertTrue(context.getBean(Elanus.class).uri().startsWith("http://127.0.0.1:"));
     }
   }
