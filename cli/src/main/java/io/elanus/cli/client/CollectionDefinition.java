@@ -14,6 +14,7 @@ import io.elanus.common.ingest.RowAssembler;
 import io.elanus.frontend.grpc.convert.KeyValuePairs;
 import io.elanus.frontend.grpc.convert.SchemaConverter;
 import io.elanus.wire.meta.MigrationLock;
+import io.elanus.wire.meta.OptionKeys;
 import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.proto.common.ConsistencyLevel;
 import io.elanus.wire.proto.common.KeyValuePair;
@@ -154,8 +155,11 @@ public record CollectionDefinition(
     return names;
   }
 
+  /// Returns the properties, except those without effect that a new collection would reject.
   public Map<String, String> properties() {
-    return KeyValuePairs.toMap(description.getPropertiesList());
+    Map<String, String> properties = KeyValuePairs.toMap(description.getPropertiesList());
+    properties.keySet().removeIf(key -> OptionKeys.isUnknown(OptionKeys.Place.COLLECTION, key));
+    return properties;
   }
 
   /// Returns the sorted partitions to copy one after another. With a partition key, there is only

@@ -2,6 +2,7 @@ package io.elanus.frontend.rest;
 
 import io.elanus.role.proxy.validation.UnknownOptions;
 import io.elanus.role.proxy.validation.UnsupportedFeature;
+import io.elanus.wire.meta.OptionKeys;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -62,8 +63,8 @@ final class UnsupportedMembers {
       if (feature != null && isSet(member.getValue())) {
         throw feature.rejection(name);
       }
-      if (UnknownOptions.isOwnKey(name) && isSet(member.getValue())) {
-        throw new UnknownOptions.Unknown(UnknownOptions.Place.OTHER, name, "").rejection();
+      if (OptionKeys.isOwnKey(name) && isSet(member.getValue())) {
+        throw new UnknownOptions.Unknown(OptionKeys.Place.OTHER, name, "").rejection();
       }
       if (CONTAINERS.contains(name)) {
         check(member.getValue());

@@ -9,6 +9,7 @@ import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.validation.UnknownOptions;
+import io.elanus.wire.meta.OptionKeys;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.proto.common.LoadState;
 import io.elanus.wire.proto.milvus.*;
@@ -61,7 +62,7 @@ final class LoadCalls {
   }
 
   private static DdlRequest toLoadCollection(LoadCollectionRequest request) {
-    UnknownOptions.check(UnknownOptions.Place.OTHER, request.getLoadParamsMap());
+    UnknownOptions.check(OptionKeys.Place.OTHER, request.getLoadParamsMap());
     return new DdlRequest.Load(
         CallContextInterceptor.database(request.getDbName()),
         request.getCollectionName(),
@@ -72,7 +73,7 @@ final class LoadCalls {
   }
 
   private static DdlRequest toLoadPartitions(LoadPartitionsRequest request) {
-    UnknownOptions.check(UnknownOptions.Place.OTHER, request.getLoadParamsMap());
+    UnknownOptions.check(OptionKeys.Place.OTHER, request.getLoadParamsMap());
     if (request.getPartitionNamesCount() == 0) {
       throw DbException.invalid("due to no partition specified");
     }

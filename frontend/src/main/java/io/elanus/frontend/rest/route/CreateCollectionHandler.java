@@ -17,6 +17,7 @@ import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.validation.UnknownOptions;
 import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
 import io.elanus.wire.access.Caller;
+import io.elanus.wire.meta.OptionKeys;
 import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
@@ -106,10 +107,10 @@ final class CreateCollectionHandler implements RouteHandler {
     Map<String, String> options = JsonMembers.getProperties(call.body(), "params");
     UnsupportedOptionValidator.check(options);
     for (String key : options.keySet()) {
-      if (UnknownOptions.isOwnKey(key) && !PASS_THROUGH_PROPERTIES.contains(key)) {
-        throw new UnknownOptions.Unknown(UnknownOptions.Place.COLLECTION, key, "").rejection();
+      if (OptionKeys.isOwnKey(key) && !PASS_THROUGH_PROPERTIES.contains(key)) {
+        throw new UnknownOptions.Unknown(OptionKeys.Place.COLLECTION, key, "").rejection();
       }
-      if (UnknownOptions.isLayoutKey(key) && !List.of("shardsNum", "partitionsNum").contains(key)) {
+      if (OptionKeys.isLayoutKey(key) && !List.of("shardsNum", "partitionsNum").contains(key)) {
         throw DbException.invalid("a member of params", "shardsNum or partitionsNum", key);
       }
     }

@@ -2,8 +2,8 @@ package io.elanus.frontend.rest.route;
 
 import io.elanus.base.error.DbException;
 import io.elanus.frontend.rest.convert.JsonMembers;
-import io.elanus.role.proxy.validation.UnknownOptions;
 import io.elanus.wire.meta.History;
+import io.elanus.wire.meta.OptionKeys;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +33,7 @@ final class RowMembers {
 
   /// Returns whether `member` is one of them, or a near spelling, or an option of Elanus.
   static boolean contains(String member) {
-    return (UnknownOptions.isOwnKey(member) && !member.equals(History.AS_OF))
+    return (OptionKeys.isOwnKey(member) && !member.equals(History.AS_OF))
         || NAMES.stream().anyMatch(name -> Spellings.isNear(member, name));
   }
 

@@ -23,7 +23,7 @@ public final class ClusterVersion {
   /// The first version in which a new field adopts the values of the dynamic key with its name.
   public static final int ADOPTED_KEYS = 9;
 
-  public static final int LATEST = 8;
+  public static final int LATEST = 9;
 
   /// The version to which tests upgrade. It has the formats of [#LATEST], and its number is so high
   /// that no release will take its data for its own.

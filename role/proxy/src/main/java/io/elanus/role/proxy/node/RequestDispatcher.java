@@ -46,6 +46,7 @@ import io.elanus.wire.access.Operation;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.ImportStatus;
+import io.elanus.wire.meta.OptionKeys;
 import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.RoleMeta;
 import io.elanus.wire.meta.UserMeta;
@@ -704,8 +705,7 @@ final class RequestDispatcher implements ProxyApi {
         () -> {
           checkOptions(request.functionScore());
           UnknownOptions.check(
-              UnknownOptions.Place.OTHER,
-              Objects.requireNonNullElse(request.highlighter(), Map.of()));
+              OptionKeys.Place.OTHER, Objects.requireNonNullElse(request.highlighter(), Map.of()));
           return tasks.search().run(context, request);
         });
   }
@@ -726,8 +726,8 @@ final class RequestDispatcher implements ProxyApi {
   }
 
   private static void checkOptions(FunctionScore score) {
-    UnknownOptions.check(UnknownOptions.Place.OTHER, score.params());
-    score.functions().forEach(f -> UnknownOptions.check(UnknownOptions.Place.OTHER, f.params()));
+    UnknownOptions.check(OptionKeys.Place.OTHER, score.params());
+    score.functions().forEach(f -> UnknownOptions.check(OptionKeys.Place.OTHER, f.params()));
   }
 
   @Override

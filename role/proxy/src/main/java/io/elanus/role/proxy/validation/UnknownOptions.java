@@ -8,15 +8,14 @@ import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.schema.StructSchema;
 import io.elanus.common.ingest.JsonText;
-import io.elanus.wire.meta.History;
-import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.OptionKeys;
+import io.elanus.wire.meta.OptionKeys.Place;
 import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.DdlRequest;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// Finds the options that would be accepted without effect although the client clearly expects one:
@@ -25,52 +24,12 @@ import java.util.stream.Stream;
 ///
 /// Thread-safe.
 public final class UnknownOptions {
-  /// Spellings of the arguments of a collection's creation that are not properties.
-  private static final Pattern LAYOUT_KEY =
-      Pattern.compile(
-          "(?i)(collection\\.)?(num[._]?(shard|partition)s?|(shard|partition)s?[._]?num)");
-
-  /// The properties in which `elanus migrate` and `elanus import` keep their state.
-  private static final Pattern COMMAND_STATE =
-      Pattern.compile("elanus\\.(migration(\\..+)?|import\\.(selection|root|appended))");
-
-  /// Where an option is set, with the keys of this server that it takes.
-  public enum Place {
-    DATABASE,
-    COLLECTION,
-    INDEX,
-    READ,
-    /// A field, function, reranker, highlighter, load or import job.
-    OTHER;
-
-    private List<String> keys() {
-      return switch (this) {
-        // Which of them a database does not pass on is up to UnsupportedOptionValidator.
-        case DATABASE, COLLECTION ->
-            Stream.concat(
-                    Stream.of(PropertyKeys.HISTORY_SECONDS, PropertyKeys.SEARCH_RECALL),
-                    WritePolicy.KEYS.stream())
-                .toList();
-        // IndexParamsResolver tells where the recall target belongs.
-        case INDEX ->
-            List.of(
-                IndexMeta.REPLACE,
-                IndexMeta.REPLACING,
-                IndexMeta.SERVED_BY,
-                PropertyKeys.SEARCH_RECALL);
-        case READ ->
-            List.of(PropertyKeys.SEARCH_RECALL, History.AS_OF, ImportStatus.REQUIRE_NO_JOBS);
-        case OTHER -> List.of();
-      };
-    }
-  }
-
   /// An option that has no effect in its `place`.
   public record Unknown(Place place, String key, String value) {
     /// Returns the error, with PARAMETER_INVALID.
     public DbException rejection() {
       String reason =
-          !isOwnKey(key)
+          !OptionKeys.isOwnKey(key)
               ? "it is an argument of the collection's creation, not a property"
               : switch (place) {
                 case INDEX -> "expected " + IndexMeta.REPLACE;
@@ -83,27 +42,6 @@ public final class UnknownOptions {
   }
 
   private UnknownOptions() {}
-
-  /// Returns whether `key` starts with `elanus.` or `elanus_`, in any letter case.
-  public static boolean isOwnKey(String key) {
-    String name = key.strip();
-    return Stream.of("elanus.", "elanus_")
-        .anyMatch(
-            prefix -> name.regionMatches(/* ignoreCase= */ true, 0, prefix, 0, prefix.length()));
-  }
-
-  /// Returns whether `key` is a spelling of the number of shards or partitions.
-  public static boolean isLayoutKey(String key) {
-    return LAYOUT_KEY.matcher(key).matches();
-  }
-
-  /// Returns whether the option `key` would have no effect in `place`.
-  public static boolean isUnknown(Place place, String key) {
-    boolean hasProperties = place == Place.DATABASE || place == Place.COLLECTION;
-    return isOwnKey(key)
-        ? !place.keys().contains(key) && !(hasProperties && COMMAND_STATE.matcher(key).matches())
-        : hasProperties && isLayoutKey(key);
-  }
 
   /// Throws PARAMETER_INVALID if one of `options` is unknown.
   public static void check(Place place, Map<String, String> options) {
@@ -139,7 +77,10 @@ public final class UnknownOptions {
                   of(add.index()).stream());
           case DdlRequest.CreateIndex create -> find(Place.INDEX, create.userParams());
           case DdlRequest.AlterIndex alter -> find(Place.OTHER, alter.set());
-          case DdlRequest.Import job -> find(Place.OTHER, job.options());
+          // Only the server sets the rule for conflicts; DdlAuthorizer rejects that of a client.
+          case DdlRequest.Import job ->
+              find(Place.OTHER, job.options())
+                  .filter(option -> !option.key().equals(WritePolicy.ON_CONFLICT));
           default -> Stream.empty();
         };
     return found.toList();
@@ -167,7 +108,8 @@ public final class UnknownOptions {
     return Stream.concat(
             options.entrySet().stream(),
             nested == null ? Stream.empty() : nested.entrySet().stream())
-        .filter(option -> !option.getValue().isEmpty() && isUnknown(place, option.getKey()))
+        .filter(
+            option -> !option.getValue().isEmpty() && OptionKeys.isUnknown(place, option.getKey()))
         .map(option -> new Unknown(place, option.getKey(), option.getValue()));
   }
 }

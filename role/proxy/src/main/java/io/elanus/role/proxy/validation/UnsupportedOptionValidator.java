@@ -9,6 +9,7 @@ import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.common.ingest.RowAssembler;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
 import io.elanus.wire.access.RateClass;
+import io.elanus.wire.meta.OptionKeys;
 import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.DdlRequest;
 import java.util.List;
@@ -238,6 +239,6 @@ public final class UnsupportedOptionValidator {
         throw feature.rejection(key);
       }
     });
-    UnknownOptions.check(UnknownOptions.Place.READ, params);
+    UnknownOptions.check(OptionKeys.Place.READ, params);
   }
 }
