@@ -1,4 +1,6 @@
 """With a root password configured, the public one is rejected wherever the users came from."""
+from pathlib import Path
+
 import pytest
 
 from harness import CallFailed
@@ -47,3 +49,11 @@ def test_a_secondary_does_not_take_over_the_public_password(tmp_path):
         await_replication(east, west)
         assert west.rest("collections/list") == ["notes"]
         assert accepted(west) == ["Configured1"]
+
+
+def test_a_password_in_a_file_is_taken_as_written(tmp_path: Path) -> None:
+    """Uses the launcher, which gives a standalone server none of the classes that declare the keys of a cluster."""
+    file = tmp_path / "milvus.yaml"
+    file.write_text("common: {security: {defaultRootPassword: 12345e678}}\netcd: {auth: {enabled: false}}\n")
+    with standalone(tmp_path, token="root:12345e678", arguments=["--config", file]) as server:
+        assert server.rest("collections/list") == []

@@ -44,15 +44,15 @@ final class SettingGuards {
     return lasting.with(resolved);
   }
 
-  /// Throws if a key of `file` or a variable of `environment` is no setting of any command, but
+  /// Throws if a key of `file` or a variable of `environment` is not among the `valid` keys, but
   /// resembles a security setting. A variable may merely supply that setting's value, as in `--set
   /// KEY=$VARIABLE`.
-  static void rejectMisspelled(Settings file, Map<String, String> environment, Settings merged)
+  static void rejectMisspelled(
+      Set<String> valid, Settings file, Map<String, String> environment, Settings merged)
       throws StartupException {
-    MisspelledSettings misspelled = new MisspelledSettings(UserSettings.allKeys());
+    MisspelledSettings misspelled = new MisspelledSettings(valid);
     misspelled.reject(file);
-    for (String name :
-        EnvironmentSettings.read(environment, UserSettings.allKeys(), _ -> false).unknown()) {
+    for (String name : EnvironmentSettings.read(environment, valid, _ -> false).unknown()) {
       String key = misspelled.securityKeyLike(name).orElse(null);
       if (key != null && !Objects.equals(environment.get(name), merged.get(key))) {
         throw new StartupException(

@@ -36,11 +36,10 @@ record UserSettings(Settings settings, Set<String> ignored) {
   /// Limits the warning, because a complete milvus.yaml has hundreds of unknown keys.
   private static final int SHOWN_KEYS = 10;
 
-  /// Initialized lazily, because a standalone server rarely needs the classes of a cluster's
-  /// stores.
-  private static final class AllKeys {
-    static final Set<String> KEYS = ConfigBinder.knownKeys(declared(ServerKind.CLUSTER));
-  }
+  /// The settings of a cluster's stores, which a file that is shared with a cluster may have. They
+  /// are listed by section, because a standalone server runs without the classes that declare them.
+  private static final List<String> STORE_SECTIONS =
+      List.of("etcd.*", "kafka.*", "minio.*", "elanus.cache.*", "elanus.kafka.*", "elanus.wal.*");
 
   /// Returns the configuration records that `kind` reads besides [NodeSettings].
   static List<Class<? extends Record>> additionalTypes(ServerKind kind) {
@@ -80,10 +79,14 @@ record UserSettings(Settings settings, Set<String> ignored) {
   static UserSettings merge(ServerKind kind, ServerOptions options) throws StartupException {
     List<Setting> declared = declared(kind);
     Set<String> known = ConfigBinder.knownKeys(declared);
+    Set<String> valid = new TreeSet<>(known);
+    if (kind == ServerKind.STANDALONE) {
+      valid.addAll(STORE_SECTIONS);
+    }
     Predicate<String> keepsEmpty =
         key ->
             declared.stream().anyMatch(setting -> setting.emptyOf(key) != Key.Empty.UNSET)
-                || isMisspelledSecurity(key);
+                || isMisspelledSecurity(key, valid);
     Settings fromFile =
         options.config() == null ? Settings.EMPTY : ConfigFile.read(options.config(), keepsEmpty);
     Set<String> unknown = Settings.of(options.overrides()).unknownKeys(known);
@@ -119,7 +122,7 @@ record UserSettings(Settings settings, Set<String> ignored) {
         SettingGuards.withDatedOverrides(fromFile.with(environment.values()), today)
             .with(options.overrides());
     if (!ignored.isEmpty()) {
-      SettingGuards.rejectMisspelled(fromFile, options.environment(), settings);
+      SettingGuards.rejectMisspelled(valid, fromFile, options.environment(), settings);
     }
     SettingGuards.rejectUnexpanded(settings, ignored);
     boolean runsNodes =
@@ -128,16 +131,11 @@ record UserSettings(Settings settings, Set<String> ignored) {
         runsNodes ? ClusterStorageConfig.withNodeDefaults(settings) : settings, ignored);
   }
 
-  /// Returns the keys of all commands. One file may serve a standalone server and a cluster.
-  static Set<String> allKeys() {
-    return AllKeys.KEYS;
-  }
-
   /// Such a key must be reported even without a value, which may have been taken for a comment.
-  private static boolean isMisspelledSecurity(String key) {
+  private static boolean isMisspelledSecurity(String key, Set<String> valid) {
     return MisspelledSettings.concernsSecurity(key)
-        && !Settings.of(Map.of(key, "")).unknownKeys(allKeys()).isEmpty()
-        && allKeys().stream()
+        && !Settings.of(Map.of(key, "")).unknownKeys(valid).isEmpty()
+        && valid.stream()
             .noneMatch(each -> each.regionMatches(true, 0, key + ".", 0, key.length() + 1));
   }
 

@@ -35,12 +35,15 @@ class SettingGuardsTest {
   }
 
   private Settings load(String yaml, Map<String, String> environment) throws Exception {
+    return load(ServerKind.STANDALONE, yaml, environment);
+  }
+
+  private Settings load(ServerKind kind, String yaml, Map<String, String> environment)
+      throws Exception {
     Path file = Files.writeString(directory.resolve("milvus.yaml"), yaml);
     ServerOptions options =
-        ServerOptions.parse(ServerKind.STANDALONE, List.of("--config", file.toString()))
-            .orElseThrow();
-    return UserSettings.merge(ServerKind.STANDALONE, options.withEnvironment(environment))
-        .settings();
+        ServerOptions.parse(kind, List.of("--config", file.toString())).orElseThrow();
+    return UserSettings.merge(kind, options.withEnvironment(environment)).settings();
   }
 
   /// The right keys are set too, as in Milvus's stock file.
@@ -64,7 +67,7 @@ class SettingGuardsTest {
   void rejectsMisspelledOrMisplacedKey(String key, String advice) {
     String yaml = "common: {security: {authorizationEnabled: false, tlsMode: 0}}\n" + key + ": 1";
 
-    assertThatThrownBy(() -> load(yaml, Map.of()))
+    assertThatThrownBy(() -> load(ServerKind.NODE, yaml, Map.of()))
         .hasMessageContaining(key)
         .hasMessageContaining(advice);
   }
