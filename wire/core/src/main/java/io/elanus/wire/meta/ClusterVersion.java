@@ -36,7 +36,7 @@ public final class ClusterVersion {
     if (current < needed) {
       throw DbException.withExactMessage(
           ErrorCode.OPERATION_UNSUPPORTED,
-          "%s requires cluster version %d, but the version is %d; run 'elanus upgrade'"
+          "%s requires cluster version %d, but the version is %d; run 'elanus upgrade --yes'"
               .formatted(feature, needed, current));
     }
   }
