@@ -177,6 +177,7 @@ class FilterMeaningIT {
   @ValueSource(ints = {30, 5000})
   void readsReturnTheLastMatchingRowOfAnInsertInAnyPartition(int rows) {
     create("repeated" + rows, /* hasPartitionKey= */ true);
+    post("collections/alter_properties", "'properties':{'elanus.insert.onConflict':'allow'}");
     List<String> data = new ArrayList<>();
     for (int i = 0; i < rows; i++) {
       data.add("{'id':1,'tenant':" + i + ",'v':[1,0],'text':'a'}");

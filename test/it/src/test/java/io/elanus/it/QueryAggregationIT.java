@@ -65,6 +65,7 @@ class QueryAggregationIT {
         "collections/create",
         """
         {'collectionName':'%s','params':{'shardsNum':3,'consistencyLevel':'Strong'},
+         'properties':{'elanus.insert.onConflict':'allow'},
          'indexParams':[{'fieldName':'v','metricType':'L2','indexType':'FLAT'}],
          'schema':{'enableDynamicField':true,'fields':[
           {'fieldName':'id','dataType':'VarChar','isPrimary':true,'elementTypeParams':{'max_length':20}},

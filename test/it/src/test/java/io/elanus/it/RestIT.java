@@ -262,6 +262,9 @@ class RestIT {
   @Test
   void orderByReturnsTheMatchingRowOfRepeatedKey() throws Exception {
     create("rest_repeated");
+    ok(
+        "collections/alter_properties",
+        "{'collectionName':'rest_repeated','properties':{'elanus.insert.onConflict':'allow'}}");
     ok("entities/insert", rows("rest_repeated", 1, 2));
     ok(
         "entities/insert",

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Tests that reads keep returning the same of the rows that one write has given the same key. The
-/// field `tag` tells these rows apart, and is the partition key.
+/// Tests that reads keep returning the same of the duplicates that one write has stored. The field
+/// `tag` tells these rows apart, and is the partition key.
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class RepeatedKeysIT {
   private static final int KEYS = 12;
@@ -45,6 +45,7 @@ class RepeatedKeysIT {
             "collections/create",
             """
             {'collectionName':'a','params':{'partitionsNum':4},
+             'properties':{'elanus.insert.onConflict':'allow'},
              'indexParams':[{'fieldName':'vector','metricType':'L2','indexType':'FLAT'}],
              'schema':{'fields':[
                {'fieldName':'id','dataType':'Int64','isPrimary':true},
