@@ -94,7 +94,8 @@ def load(targets: list[Target], base: np.ndarray, first: int, end: int) -> None:
         for target in targets:
             target.server.client.insert(NAME, rows)
     with ThreadPoolExecutor(len(targets)) as pool:
-        wait_for("compactions and index builds", lambda: max(pool.map(lambda each: cores_used(each.server.pid, 12), targets)) < 0.1, math.inf)
+        pids = [target.server.pid for target in targets]
+        wait_for("compactions and index builds", lambda: max(pool.map(lambda pid: cores_used(pid, 12), pids)) < 0.1, math.inf)
     for target, seconds in zip(targets, before, strict=True):
         target.load_cpu_s += cpu_seconds(target.server.pid) - seconds
 

@@ -736,7 +736,8 @@ def test_json_lines_other_encodings_and_unusable_files(page, table):
 
 
 def test_an_upload_stops_when_another_client_inserts_the_same_keys(page, table, cinema, request):
-    cinema.rest("collections/alter_properties", dbName="files", collectionName=request.node.name, properties={"elanus.insert.onConflict": "allow"})
+    cinema.rest("collections/alter_properties", dbName="files", collectionName=request.node.name,
+                properties={"elanus.insert.onConflict": "allow"})
     page.reload()
     # The other client inserts the first batch after the page has found its keys absent.
     page.evaluate("""() => {

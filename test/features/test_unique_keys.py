@@ -73,7 +73,8 @@ class Collection:
     def stored(self, server: Server | None = None) -> dict[int, int]:
         """Returns the number of each key. A query hides duplicates, so a count and a search must agree with it."""
         def read(route: str, **body: object) -> list[dict]:
-            return wait_for("the load", lambda: [(server or self.server).rest(route, collectionName=self.name, **body)], tolerate=CallFailed)[0]
+            source = server or self.server
+            return wait_for("the load", lambda: [source.rest(route, collectionName=self.name, **body)], tolerate=CallFailed)[0]
 
         found = {int(row["id"]): int(row["n"]) for row in read("entities/query", filter="n >= 0", outputFields=["n"], limit=16384)}
         assert int(read("entities/query", outputFields=["count(*)"])[0]["count(*)"]) == len(found)
@@ -131,7 +132,7 @@ def test_the_insert_privilege_adds_keys_but_replaces_none(server: Server, folder
             collection.as_writer("entities/insert", data=collection.rows((7, 2), (key, 2)))
     failed = server.await_import(collection.as_writer("jobs/import/create", files=collection.files([(7, 2), (2, 2)])))
     assert failed["state"] == "Failed" and "duplicate primary key: 2" in failed["reason"]
-    for options in ({"auto_commit": "false"}, {ON_CONFLICT: "replace"}):
+    for options in ({"auto_commit": "false"}, {"autoCommit": "false"}, {ON_CONFLICT: "replace"}):
         with pytest.raises(CallFailed, match="error 1100"):
             collection.as_writer("jobs/import/create", files=collection.files([(1, 2)]), options=options)
 
@@ -201,17 +202,44 @@ def test_a_job_replaces_rows_only_at_its_commit(server: Server, folder: Path) ->
     assert collection.stored() == {1: 0, 2: 2, 3: 2}
 
 
+def test_a_write_that_reads_first_sees_the_rows_of_a_committed_job(server: Server, folder: Path) -> None:
+    collection = Collection(server, folder)
+    collection.call("entities/insert", data=collection.rows((1, 0), (2, 0), (3, 0)))
+    collection.stored()
+    job = collection.call("jobs/import/create", files=collection.files([(1, 1), (2, 1), (4, 1)]), options={"auto_commit": "false"})
+    wait_for("the job", lambda: server.rest("jobs/import/describe", **job)["state"] == "Uncommitted")
+    server.rest("jobs/import/commit", **job)
+    collection.call("entities/delete", filter="n == 0 and id > 1")
+    collection.call("entities/upsert", data=[{"id": 1, "v": [1, 1]}], partialUpdate=True)
+    with pytest.raises(CallFailed, match="Upsert privilege"):
+        collection.as_writer("entities/insert", data=collection.rows((4, 2)))
+    collection.finish(job)
+    assert collection.stored() == {1: 1, 2: 1, 4: 1}
+
+
+def test_the_insert_privilege_imports_an_expired_key(server: Server, folder: Path) -> None:
+    collection = Collection(server, folder, **{"collection.ttl.seconds": "1"})
+    collection.call("entities/insert", data=collection.rows((1, 0)))
+    wait_for("the expiry", lambda: not server.rows(collection.name))
+    collection.finish(collection.as_writer("jobs/import/create", files=collection.files([(1, 1)])))
+
+
 def test_concurrent_writes_jobs_and_kills_leave_the_last_row_of_each_key(server: Server, folder: Path) -> None:
-    """Each thread has its own keys, and does not wait for its jobs, which are ordered by their starts."""
+    """Each thread has its own keys, and waits for its jobs, which commit in their order, only before it inserts or upserts."""
     def write(thread: int, generator: random.Random) -> None:
+        pending = []
         for n in range(len(jobs) * 100, len(jobs) * 100 + 15):
             pairs = [(key, n) for key in generator.sample(range(thread, 600, 3), 20)]
-            route = generator.choice(["entities/insert", "entities/insert", "entities/upsert", "jobs/import/create"])
+            is_last = n % 100 >= 13  # The kill then finds jobs at work.
+            route = "jobs/import/create" if is_last else generator.choice(["entities/insert", "entities/upsert", "jobs/import/create"])
+            while pending and "jobs" not in route:
+                collection.finish(pending.pop())
             rows = {"files": collection.files(pairs[:15], pairs[10:])} if "jobs" in route else {"data": collection.rows(*pairs)}
             response = collection.call(route, partitionName=generator.choice(["_default", "other"]), **rows)
             with lock:
                 expected.update(pairs)
-                jobs.extend([response] if "jobs" in route else [])
+                for started in (jobs, pending) if "jobs" in route else ():
+                    started.append(response)
             if generator.random() < 0.1:
                 collection.call("collections/compact")
 

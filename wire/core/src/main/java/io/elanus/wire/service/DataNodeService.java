@@ -207,9 +207,9 @@ public interface DataNodeService {
 
     /// The `segments` whose rows each delete the earlier ones with their key, in any partition.
     ///
-    /// @param isForbidden whether the task only fails with `IMPORT_FAILED` if they have the key of
-    ///   any row that is not deleted
-    public record Replacing(List<SegmentMeta> segments, boolean isForbidden) {}
+    /// @param checked null, or the collection if the task only fails with `IMPORT_FAILED` for the
+    ///   key of a row that is neither deleted nor expired
+    public record Replacing(List<SegmentMeta> segments, @Nullable CollectionMeta checked) {}
 
     /// A `segment` and the number of `deletedRows` that its previous match found.
     public record Input(SegmentMeta segment, int deletedRows) {}

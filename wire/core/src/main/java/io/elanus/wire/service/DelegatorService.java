@@ -60,7 +60,7 @@ public interface DelegatorService {
   }
 
   /// Like [#read] on the owner of the channel, for a shard that need not be loaded. It serves the
-  /// lookup of primary keys (rule W-16), so it uses no index.
+  /// reads of writes (rule W-16), and uses no index.
   default CompletableFuture<ReadResponse> readReleased(CallContext context, ReadReleased request) {
     return CompletableFuture.failedFuture(DbException.of(ErrorCode.OPERATION_UNSUPPORTED));
   }

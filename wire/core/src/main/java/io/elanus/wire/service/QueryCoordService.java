@@ -106,12 +106,28 @@ public interface QueryCoordService {
   /// @param memoryError the error of a node that lacks the memory to load a segment, or null. The
   ///   coordinator keeps retrying.
   /// @param closed whether the collection is loaded but idle, so that a read would reopen it
+  /// @param lacksImport whether an import job has replaced rows, but its own are not served yet
   record LoadStatus(
       LoadState state,
       int progress,
       List<PartitionId> loadedPartitions,
       @Nullable String memoryError,
-      boolean closed) {
+      boolean closed,
+      boolean lacksImport) {
+    public LoadStatus(
+        LoadState state,
+        int progress,
+        List<PartitionId> loadedPartitions,
+        @Nullable String memoryError,
+        boolean closed) {
+      this(state, progress, loadedPartitions, memoryError, closed, /* lacksImport= */ false);
+    }
+
+    public LoadStatus lackingImport() {
+      return new LoadStatus(
+          state, progress, loadedPartitions, memoryError, closed, /* lacksImport= */ true);
+    }
+
     public LoadStatus(LoadState state, int progress, List<PartitionId> loadedPartitions) {
       this(state, progress, loadedPartitions, /* memoryError= */ null, /* closed= */ false);
     }

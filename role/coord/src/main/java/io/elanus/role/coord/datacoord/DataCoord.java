@@ -41,6 +41,7 @@ import io.elanus.role.coord.task.IdPool;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.SegmentMeta;
@@ -500,6 +501,11 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   /// Returns whether a running import job may have delta logs in the collection.
   public boolean importAddsDeletes(CollectionId id) {
     return !holds.deleteHorizon(id).equals(HybridTs.MAX);
+  }
+
+  /// See [ImportHolds#replacementIn].
+  public @Nullable ImportPhase replacementIn(CollectionId id) {
+    return holds.replacementIn(id);
   }
 
   /// See [ImportHolds#useOf].

@@ -219,7 +219,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   }
 
   private ImportRun addRun(ImportJob job) {
-    ImportRun run = new ImportRun(deps, job, this::onJobFinished);
+    ImportRun run = new ImportRun(deps, job, runs.values(), this::onJobFinished);
     runs.put(job.id(), run);
     admission().add(job.id(), run.collection());
     ImportJob.SnapshotSource source = job.source();

@@ -93,6 +93,22 @@ record ImportJob(
     return WritePolicy.ofImport(request.options()) != WritePolicy.OnConflict.ALLOW;
   }
 
+  /// Returns whether the rows get a new timestamp at the commit. A job that needs new keys keeps
+  /// its first, so that it cannot replace a row that is written after its check.
+  boolean isOrderedByCommit() {
+    return needsExplicitCommit() || (replacesRows() && !needsNewKeys());
+  }
+
+  /// Returns whether this job may commit only after `other`, so that the later one's rows remain.
+  boolean awaits(ImportJob other) {
+    return replacesRows()
+        && other.id() < id()
+        && other.request.target().collectionId().equals(request.target().collectionId())
+        && other.replacesRows()
+        && !other.needsExplicitCommit()
+        && !other.isCommitted();
+  }
+
   /// Returns whether the job must fail if one of its keys exists.
   boolean needsNewKeys() {
     return WritePolicy.ofImport(request.options()) == WritePolicy.OnConflict.ERROR;

@@ -52,6 +52,7 @@ public final class ImportRequestValidator {
               + files.size());
     }
     checkSize(files, options);
+    options.keySet().forEach(ImportRequestValidator::checkSpelling);
     for (String kind : List.of("backup", "l0_import")) {
       if ("true".equalsIgnoreCase(options.get(kind))) {
         throw rejection("imports with option " + kind + " are not supported yet");
@@ -70,6 +71,16 @@ public final class ImportRequestValidator {
   /// Returns whether the client must commit a job with these options explicitly.
   public static boolean needsExplicitCommit(Map<String, String> options) {
     return "false".equalsIgnoreCase(options.get(AUTO_COMMIT));
+  }
+
+  /// Milvus's other options are accepted, but ignoring `autoCommit` would commit a staged job.
+  private static void checkSpelling(String key) {
+    for (String known : List.of(AUTO_COMMIT, "timeout", "sep", "nullkey")) {
+      if (!key.equals(known)
+          && key.replaceAll("[\\W_]", "").equalsIgnoreCase(known.replace("_", ""))) {
+        throw DbException.invalid("unknown option " + key + "; did you mean " + known + "?");
+      }
+    }
   }
 
   private static void checkSize(List<List<String>> files, Map<String, String> options) {

@@ -20,6 +20,7 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.TsoService.AllocTimestamp;
 import io.elanus.wire.service.TsoService.TimestampRange;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -59,6 +60,7 @@ final class ImportRun {
   static final int MAX_SEGMENTS_PER_TXN = 100;
 
   private final ImportDeps deps;
+  private final Collection<ImportRun> unfinished;
   private final Consumer<ImportRun> onFinished;
   private final ImportProgress progress = new ImportProgress();
   private final FileTasks files;
@@ -89,8 +91,14 @@ final class ImportRun {
 
   /// Creates the state machine, which is idle until the first [#step].
   ///
+  /// @param unfinished a live view of all unfinished jobs
   /// @param onFinished called once, when the job's completion or failure is durable
-  ImportRun(ImportDeps deps, ImportJob job, Consumer<ImportRun> onFinished) {
+  ImportRun(
+      ImportDeps deps,
+      ImportJob job,
+      Collection<ImportRun> unfinished,
+      Consumer<ImportRun> onFinished) {
+    this.unfinished = unfinished;
     this.deps = deps;
     this.job = job;
     this.onFinished = onFinished;
@@ -128,14 +136,11 @@ final class ImportRun {
     commitCopies = commit.copies();
   }
 
-  /// Returns whether new deletes may apply to the job's rows. The rows of a manual job take the
-  /// commit timestamp, so deletes before the commit never do.
+  /// Returns whether new deletes may apply to the job's rows. Those before the commit do not if the
+  /// rows take its timestamp.
   boolean needsDeltaLogs() {
     return !job.phase().isFinished()
-        && (!job.needsExplicitCommit()
-            || commitRequested
-            || job.isCommitted()
-            || isCommittedByLog());
+        && (!job.isOrderedByCommit() || commitRequested || job.isCommitted() || isCommittedByLog());
   }
 
   /// Such a job's timestamps exist before this coordinator learns of them.
@@ -150,6 +155,13 @@ final class ImportRun {
     return !job.phase().isFinished()
         && job.phase() != ImportPhase.INDEX_BUILDING
         && (commitRequested || commitCopies != null || registrationStarted || job.isCommitted());
+  }
+
+  /// Returns whether the job replaces rows, and reads may miss some that precede their timestamp.
+  boolean isReplacing() {
+    return job.replacesRows()
+        && !job.phase().isFinished()
+        && (publishing || isRegistering() || job.isCommitted());
   }
 
   void close() {
@@ -208,20 +220,7 @@ final class ImportRun {
       }
       case IMPORTING -> {
         if (files.ensureWritten(collection)) {
-          if (job.needsExplicitCommit()) {
-            save(job.withPhase(ImportPhase.UNCOMMITTED));
-          } else if (job.needsNewKeys()
-              && !hasNewKeys
-              && !registrationStarted
-              && !job.isCommitted()) {
-            compareKeys(collection, () -> hasNewKeys = true);
-          } else if (!registrationStarted && !job.isCommitted() && isCommittedByLog()) {
-            publish(collection, new Message.CommitImport(job.id(), collection.id()));
-          } else if (!registrationStarted && needsStamps() && !progress.unstamped(job).isEmpty()) {
-            save(job.withPhase(ImportPhase.COMMITTING));
-          } else {
-            registerSegments(collection);
-          }
+          stepWhenWritten(collection);
         }
       }
       case UNCOMMITTED -> {
@@ -236,6 +235,26 @@ final class ImportRun {
       }
       case INDEX_BUILDING -> completeWhenServed();
       case COMPLETED, FAILED -> {}
+    }
+  }
+
+  private void stepWhenWritten(CollectionMeta collection) {
+    if (job.needsExplicitCommit()) {
+      save(job.withPhase(ImportPhase.UNCOMMITTED));
+    } else if (registrationStarted || job.isCommitted()) {
+      registerSegments(collection);
+    } else if (unfinished.stream().anyMatch(other -> job.awaits(other.job))) {
+      scheduleStep(SERVED_POLL_INTERVAL);
+    } else if (job.needsNewKeys() && !hasNewKeys) {
+      compareKeys(collection, () -> hasNewKeys = true);
+    } else if (isCommittedByLog()) {
+      publish(collection, new Message.CommitImport(job.id(), collection.id()));
+    } else if (job.isOrderedByCommit()) {
+      commit();
+    } else if (needsStamps() && !progress.unstamped(job).isEmpty()) {
+      save(job.withPhase(ImportPhase.COMMITTING));
+    } else {
+      registerSegments(collection);
     }
   }
 

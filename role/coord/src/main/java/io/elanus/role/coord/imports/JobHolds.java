@@ -8,9 +8,11 @@ import io.elanus.role.coord.segment.ImportHolds;
 import io.elanus.wire.message.Message.CommitImport;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.SegmentMeta;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -55,6 +57,15 @@ record JobHolds(
                 ? job.ts()
                 : job.ts().plus(-CommitImport.RESERVED_TICKS - 1))
         .reduce(HybridTs.MAX, HybridTs::min);
+  }
+
+  @Override
+  public @Nullable ImportPhase replacementIn(CollectionId collection) {
+    return runs.stream()
+        .filter(run -> run.collection().equals(collection) && run.isReplacing())
+        .map(run -> run.job().phase())
+        .min(Comparator.naturalOrder())
+        .orElse(null);
   }
 
   @Override

@@ -189,7 +189,7 @@ final class ReplacedRows extends Task<List<DeltaLogMeta>> {
                 isCheck ? deltasFor(batch) : List.of(),
                 HybridTs.MAX,
                 prefix + "-" + requests.size() + "-",
-                new MatchDeletes.Replacing(newer, isCheck)));
+                new MatchDeletes.Replacing(newer, isCheck ? collection : null)));
       }
     }
   }

@@ -556,7 +556,9 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     return serve(() -> {
       CollectionLoad load = loads.get(request.collectionId());
       if (load != null && !load.isReleasing()) {
-        return load.awaitStatus(request.partitions());
+        boolean lacksImport = loadContext.dataCoord.replacementIn(load.id()) != null;
+        return load.awaitStatus(request.partitions())
+            .thenApply(status -> lacksImport ? status.lackingImport() : status);
       }
       LoadState state =
           catalog.load(request.collectionId()) == null ? LoadState.NOT_LOADED : LoadState.LOADING;

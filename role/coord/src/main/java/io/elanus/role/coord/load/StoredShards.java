@@ -10,6 +10,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.LoadMode;
 import io.elanus.wire.meta.LoadModes;
@@ -32,7 +33,7 @@ import java.util.TreeMap;
 ///
 /// Confined to the coordinator's data loop.
 final class StoredShards {
-  /// Only the keys are read, so the other files cost no memory and no download.
+  /// Most reads need only the keys, so the other files are read on demand.
   private static final LoadMode UNREAD = new LoadMode(/* isMapped= */ true, WarmupPolicy.DISABLE);
 
   private StoredShards() {}
@@ -43,8 +44,10 @@ final class StoredShards {
     CollectionMeta collection = recovery.collection();
     CollectionId id = collection.id();
     NodeId owner = context.topology.owner(vchannel.pchannel());
-    // A watch waits for the same reasons.
+    ImportPhase replacement = context.dataCoord.replacementIn(id);
+    // The catalog may lack the shard's latest schema, or rows that have their timestamps already.
     if (owner == null
+        || (replacement != null && replacement.lacksRows())
         || context.isBeingAltered.test(id)
         || context.dataCoord.importDelaysLoad(id)) {
       throw DbException.withFields(ErrorCode.CHANNEL_NOT_AVAILABLE, "channel", vchannel)

@@ -6,6 +6,7 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.meta.ImportPhase;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +38,12 @@ public interface ImportHolds {
   /// It is [HybridTs#MAX] unless a job may still add deletes for the rows that it replaces.
   default HybridTs deleteHorizon(CollectionId collection) {
     return HybridTs.MAX;
+  }
+
+  /// Returns the earliest phase among the unfinished jobs that replace rows of a collection and may
+  /// have their final timestamp, or null if there is none.
+  default @Nullable ImportPhase replacementIn(CollectionId collection) {
+    return null;
   }
 
   /// What loaded segments do with a delta log.

@@ -13,6 +13,7 @@ import io.elanus.engine.segment.format.DeltaLog;
 import io.elanus.engine.segment.format.HashedKeys;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataNodeService.DeletesMatched;
@@ -68,9 +69,14 @@ public final class DeleteMatcher {
       request.deltas().forEach(delta -> apply(request, delta, segments));
       MatchDeletes.Replacing newer = request.newer();
       if (newer != null) {
-        newer.segments().forEach(source -> replace(request, source, newer.isForbidden(), segments));
-        if (newer.isForbidden()) {
-          segments.values().forEach(DeleteMatcher::checkNoneReplaced);
+        newer
+            .segments()
+            .forEach(source -> replace(request, source, newer.checked() != null, segments));
+        CollectionMeta checked = newer.checked();
+        if (checked != null) {
+          HybridTs ts = newer.segments().getFirst().stats().maxTs();
+          DeadRowFilter expiry = DeadRowFilter.of(checked, List.of(), ts);
+          segments.values().forEach(segment -> checkNoneReplaced(segment, expiry));
           return new DeletesMatched(List.of());
         }
       }
@@ -137,9 +143,9 @@ public final class DeleteMatcher {
     }
   }
 
-  private static void checkNoneReplaced(SealedSegment segment) {
+  private static void checkNoneReplaced(SealedSegment segment, DeadRowFilter expiry) {
     for (int row = 0; segment.deletedRows() > 0 && row < segment.rows(); row++) {
-      if (segment.deleteTickAt(row) == FORBIDDEN) {
+      if (segment.deleteTickAt(row) == FORBIDDEN && !expiry.hasExpired(segment, row)) {
         Object key = segment.keysAt(new int[] {row}).keyAt(0);
         throw DbException.withMessagePrefix(
             ErrorCode.IMPORT_FAILED,

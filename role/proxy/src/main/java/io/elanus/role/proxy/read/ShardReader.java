@@ -23,6 +23,7 @@ import io.elanus.role.proxy.reduce.QueryReduce;
 import io.elanus.role.proxy.reduce.RankedRows;
 import io.elanus.wire.meta.History;
 import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DelegatorService;
@@ -42,6 +43,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Sends reads to the shard leaders of a collection. It resolves guarantee timestamps and routes,
@@ -285,13 +287,16 @@ public final class ShardReader {
       String filter,
       List<FieldId> outputs) {
     var request = queryOf(collection, partitions, guarantee, filter, outputs);
-    return deps.retry()
-        .onReadRoutingError(
-            context,
-            onNewRoute(collection),
-            () -> readOnce(context, collection, partitions, shards::contains, request))
-        .thenCompose(responses ->
-            mergeRows(context, collection, responses, /* offset= */ 0, /* limit= */ -1));
+    return readCurrent(
+        context,
+        collection,
+        () -> readStored(context, collection, shards, partitions, guarantee, filter, outputs),
+        () ->
+            deps.retry()
+                .onReadRoutingError(
+                    context,
+                    onNewRoute(collection),
+                    () -> readOnce(context, collection, partitions, shards::contains, request)));
   }
 
   /// Like [#readRows] for all partitions, which must be loaded or loading.
@@ -306,13 +311,35 @@ public final class ShardReader {
         collection.meta().partitions().stream().map(PartitionMeta::id).toList();
     // The query names no partition, so it includes one that has just been created.
     var request = queryOf(collection, List.of(), guarantee, filter, outputs);
-    return deps.retry()
-        .onRoutingErrorOrLoading(
-            context,
-            onNewRoute(collection),
-            () -> readOnce(context, collection, known, shards::contains, request))
-        .thenCompose(responses ->
-            mergeRows(context, collection, responses, /* offset= */ 0, /* limit= */ -1));
+    return readCurrent(
+        context,
+        collection,
+        () -> readStored(context, collection, shards, List.of(), guarantee, filter, outputs),
+        () ->
+            deps.retry()
+                .onRoutingErrorOrLoading(
+                    context,
+                    onNewRoute(collection),
+                    () -> readOnce(context, collection, known, shards::contains, request)));
+  }
+
+  /// Reads the `loaded` shards, unless an import job has replaced rows that they still serve. A
+  /// write that is based on those would undo the job, so it reads the `stored` files instead.
+  private CompletableFuture<RankedRows> readCurrent(
+      CallContext context,
+      CachedCollection collection,
+      Supplier<CompletableFuture<List<ReadResponse>>> stored,
+      Supplier<CompletableFuture<List<ReadResponse>>> loaded) {
+    var find = new QueryCoordService.FindLoad(collection.id(), List.of());
+    CompletableFuture<List<ReadResponse>> responses =
+        WritePolicy.checksKeys(collection.meta())
+            ? deps.retry()
+                .onReadRoutingError(
+                    context, _ -> {}, () -> deps.services().query().loadStatus(context, find))
+                .thenCompose(load -> load.lacksImport() ? stored.get() : loaded.get())
+            : loaded.get();
+    return responses.thenCompose(
+        all -> mergeRows(context, collection, all, /* offset= */ 0, /* limit= */ -1));
   }
 
   /// Returns the keys of all matching rows of `shards`, whether or not their partitions are loaded.
@@ -328,20 +355,30 @@ public final class ShardReader {
           if (code != ErrorCode.COLLECTION_NOT_LOADED && code != ErrorCode.PARTITION_NOT_LOADED) {
             return CompletableFuture.failedFuture(failure);
           }
-          List<CompletableFuture<ReadResponse>> reads = new ArrayList<>();
-          for (VChannel shard : shards) {
-            var scope =
-                new ReadRequest.Scope(
-                    shard, collection.id(), List.of(), /* ignoreGrowing= */ false);
-            var query = new ReadRequest.Query(scope, guarantee, filter, List.of(), /* limit= */ -1);
-            reads.add(
-                deps.retry()
-                    .onRoutingErrorOrLoading(context, _ -> {}, () -> readReleased(context, query)));
-          }
-          return Futures.allAsList(reads)
+          return readStored(context, collection, shards, List.of(), guarantee, filter, List.of())
               .thenCompose(responses ->
                   mergeRows(context, collection, responses, /* offset= */ 0, /* limit= */ -1));
         });
+  }
+
+  /// Queries the files and the WAL of `shards`, without a load.
+  private CompletableFuture<List<ReadResponse>> readStored(
+      CallContext context,
+      CachedCollection collection,
+      Set<VChannel> shards,
+      List<PartitionId> partitions,
+      ReadRequest.Guarantee guarantee,
+      String filter,
+      List<FieldId> outputs) {
+    List<CompletableFuture<ReadResponse>> reads = new ArrayList<>();
+    for (VChannel shard : shards) {
+      var scope =
+          new ReadRequest.Scope(shard, collection.id(), partitions, /* ignoreGrowing= */ false);
+      var query = new ReadRequest.Query(scope, guarantee, filter, outputs, /* limit= */ -1);
+      reads.add(
+          deps.retry().onReadRoutingError(context, _ -> {}, () -> readReleased(context, query)));
+    }
+    return Futures.allAsList(reads);
   }
 
   private CompletableFuture<ReadResponse> readReleased(CallContext context, ReadRequest query) {
