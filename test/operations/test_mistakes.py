@@ -324,7 +324,7 @@ def test_reads_return_the_last_row_of_an_insert_whatever_its_partition(server):
               {"fieldName": "tenant", "dataType": "Int64", "isPartitionKey": True},
               {"fieldName": "vector", "dataType": "FloatVector", "elementTypeParams": {"dim": 2}}]
     server.rest("collections/create", collectionName="repeats", schema={"fields": fields}, params={"shardsNum": 2},
-                indexParams=[{"fieldName": "vector", "metricType": "L2"}])
+                indexParams=[{"fieldName": "vector", "metricType": "L2"}], properties={"elanus.insert.onConflict": "allow"})
     rows = [{"id": key, "tenant": key + version, "vector": [1, 0]} for version in range(3) for key in range(20)]
     for _ in range(2):
         server.rest("entities/insert", "one-request", collectionName="repeats", data=rows)

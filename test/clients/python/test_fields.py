@@ -69,8 +69,8 @@ def test_dropped_field_name_becomes_dynamic_key(client, name):
     assert client.query(name, "extra == 7") == []
     client.insert(name, [{"id": 2, "text": "b", "v": [2, 0], "extra": 7}])
     assert [r["id"] for r in client.query(name, "extra == 7")] == [2]
-    client.add_collection_field(name, "extra", DataType.VARCHAR, max_length=9, nullable=True)
-    assert [r["extra"] for r in client.query(name, "id > 0", output_fields=["extra"])] == [None, None]
+    client.add_collection_field(name, "extra", DataType.INT64, nullable=True)
+    assert [r["extra"] for r in client.query(name, "id > 0", output_fields=["extra"])] == [None, 7]
 
 
 def test_snapshot_retains_dropped_field(client, name):

@@ -96,7 +96,7 @@ final class ChannelRepairIT {
           new Step(
               "b",
               "collections/fields/add",
-              "'schema':{'fieldName':'f','dataType':'Int64','nullable':true}",
+              "'schema':{'fieldName':'f','dataType':'Int64','nullable':true,'defaultValue':0}",
               null),
           write("b", "insert", 3, 6),
           write("a", "insert", 3, 7));

@@ -135,6 +135,11 @@ public record WritePolicy(
     return onConflict != OnConflict.ALLOW;
   }
 
+  /// Returns whether the stored rows decide what an insert or an upsert writes.
+  public boolean readsRows() {
+    return (hasUniqueKeys() && onConflict != OnConflict.REPLACE) || versionField != null;
+  }
+
   /// Returns whether a key identifies one row of the whole collection, rather than of a partition.
   public boolean spansPartitions() {
     return hasUniqueKeys() || versionField != null;

@@ -242,7 +242,7 @@ final class CatalogServiceImpl implements CatalogService {
         runner.budget().segmentDenial(meta.id()),
         fence.get(),
         importCoord.mayBeDropped(meta.id())
-            || (importCoord.lacksRestoredRows(meta.id()) && WritePolicy.of(meta).spansPartitions()),
+            || (importCoord.lacksRestoredRows(meta.id()) && WritePolicy.of(meta).readsRows()),
         catalog.indexes(meta.id()).stream()
             .filter(index -> index.buildParams().containsKey(IndexParamKeys.JSON_CAST_FUNCTION))
             .map(index ->

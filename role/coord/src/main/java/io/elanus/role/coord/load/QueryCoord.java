@@ -441,6 +441,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   }
 
   /// Implements [io.elanus.role.coord.segment.Reloader#reload]. May be called from any thread.
+  @SuppressWarnings("UndefinedEquals") // The futures are compared by identity.
   public CompletableFuture<?> reload(CollectionId id, Supplier<CompletableFuture<?>> change) {
     return serve(() -> {
       CompletableFuture<Void> released = new CompletableFuture<>();
