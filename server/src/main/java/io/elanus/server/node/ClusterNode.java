@@ -108,8 +108,7 @@ public final class ClusterNode extends ServerNode {
     StorageMonitor monitor = runtime.storageMonitor();
     StorageBackends storage = runtime.register(opener.open(threads));
     storage.spillDirectory().ifPresent(runtime.memory()::spillTo);
-    storage.exportCertificates(runtime.certificates());
-    runtime.certificates().watch("internal", auth.serverTls());
+    watchCertificates(storage, auth);
     checkFormats(storage);
     protection.check(storage.meta());
     NodeId id = await(Session.newNodeId(storage.meta()), "the metadata store");
@@ -167,6 +166,11 @@ public final class ClusterNode extends ServerNode {
             threads.clock()),
         status,
         proxy == null ? runtime.register(process.newAuthenticator()) : proxy.authenticator());
+  }
+
+  private void watchCertificates(StorageBackends storage, InternalAuth auth) {
+    storage.exportCertificates(runtime.certificates());
+    runtime.certificates().watch("internal", auth.serverTls());
   }
 
   private void join(StorageBackends storage, ClusterProcess process) throws StartupException {

@@ -107,7 +107,7 @@ final class StagedRows implements AutoCloseable {
       heads[group] = END;
       while (next != END) {
         long row = next;
-        next = batch(row).next().getAtIndex(ValueLayout.JAVA_LONG, (int) row);
+        next = link(row).get(ValueLayout.JAVA_LONG, 0);
         if (!repeats.get(firstRows[(int) (row >>> Integer.SIZE)] + (int) row)) {
           append(group, row);
         }
@@ -124,10 +124,16 @@ final class StagedRows implements AutoCloseable {
     if (heads[group] == END) {
       heads[group] = row;
     } else {
-      batch(tails[group]).next().setAtIndex(ValueLayout.JAVA_LONG, (int) tails[group], row);
+      link(tails[group]).set(ValueLayout.JAVA_LONG, 0, row);
     }
     tails[group] = row;
-    batch(row).next().setAtIndex(ValueLayout.JAVA_LONG, (int) row, END);
+    link(row).set(ValueLayout.JAVA_LONG, 0, END);
+  }
+
+  /// Returns the memory that refers to the row after that of `reference`.
+  private MemorySegment link(long reference) {
+    int row = (int) reference;
+    return batch(reference).next().asSlice((long) Long.BYTES * row, Long.BYTES);
   }
 
   private Batch batch(long reference) {

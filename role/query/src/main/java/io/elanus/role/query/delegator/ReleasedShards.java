@@ -68,6 +68,7 @@ final class ReleasedShards {
     return shard;
   }
 
+  @SuppressWarnings("UndefinedEquals") // The futures are compared by identity.
   private synchronized void expire(VChannel vchannel, CompletableFuture<ShardDelegator> shard) {
     Opened opened = shards.get(vchannel);
     if (opened != null && opened.shard.equals(shard)) {
