@@ -911,7 +911,7 @@ def test_forms_create_a_collection_and_change_its_rows(page, site):
 
 
 def test_forms_neither_confuse_rows_with_one_key_nor_change_line_breaks(page, site):
-    site.rest("databases/create", dbName="repeats")
+    site.rest("databases/create", dbName="repeats", properties={"elanus.insert.onConflict": "allow"})
     name = {"dbName": "repeats", "collectionName": "notes"}
     stored = lambda: site.rest("entities/query", outputFields=["text"], consistencyLevel="Strong", **name)
     site.rest("collections/create", dimension=2, **name)

@@ -97,7 +97,7 @@ def test_parquet_values_are_kept_or_rejected(server, tmp_path):
 
 
 def test_append_replaces_a_row_of_another_partition(server, tmp_path):
-    server.rest("collections/create", collectionName="split", dimension=2)
+    server.rest("collections/create", collectionName="split", dimension=2, properties={"elanus.insert.onConflict": "allow"})
     server.rest("partitions/create", collectionName="split", partitionName="old")
     server.rest("entities/insert", collectionName="split", partitionName="old",
                 data=[{"id": key, "vector": [1, 0], "n": 1} for key in (1, 2)])

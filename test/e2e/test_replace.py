@@ -199,7 +199,7 @@ def test_the_stored_nulls_do_not_apply_to_an_export(server, run, tmp_path):
 
 
 def test_an_export_with_a_repeated_key_does_not_replace_unique_keys(server, run, tmp_path):
-    server.rest("collections/create", collectionName="loose", dimension=2)
+    server.rest("collections/create", collectionName="loose", dimension=2, properties={"elanus.insert.onConflict": "allow"})
     server.rest("partitions/create", collectionName="loose", partitionName="old")
     for partition in "_default", "old":
         server.rest("entities/insert", collectionName="loose", partitionName=partition, data=[{"id": 1, "vector": [1, 0]}])

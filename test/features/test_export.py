@@ -15,6 +15,7 @@ from pymilvus import DataType, Function, FunctionType, MilvusClient
 from harness.server import standalone
 
 ROWS = 200
+ON_CONFLICT = "elanus.insert.onConflict"
 SCALARS = {
     DataType.BOOL: [True, False], DataType.INT8: [-128, 127], DataType.INT16: [-32768, 32767], DataType.INT32: [-2 ** 31, 2 ** 31 - 1],
     DataType.INT64: [-2 ** 63, 2 ** 63 - 1], DataType.FLOAT: [0.1, 3.4e38, 1e-45], DataType.DOUBLE: [0.1, 1.7976931348623157e308, 5e-324],
@@ -116,7 +117,7 @@ def test_export_keeps_extreme_values_and_warns_of_what_it_cannot_keep(source, tm
     schema.add_field("at", DataType.TIMESTAMPTZ).add_field("text", DataType.VARCHAR, max_length=10)
     schema.add_field("reals", DataType.ARRAY, element_type=DataType.DOUBLE, max_capacity=2)
     client.create_collection("odd", schema=schema, index_params=client.prepare_index_params("vector"),
-                             properties={"timezone": "Asia/Tokyo"})
+                             properties={"timezone": "Asia/Tokyo", ON_CONFLICT: "allow"})
     row = {"id": 1, "vector": [1, 0], "at": "9999-12-31T23:59:59Z", "text": "0123456789", "reals": [float("nan"), float("inf")]}
     client.insert("odd", [row])
     export = ["export", "odd", "--output", tmp_path / "odd.parquet", "--force"]
@@ -163,6 +164,7 @@ def test_migration_preserves_everything(source, tmp_path):
 def test_copies_keep_the_order_of_a_keys_rows_in_all_partitions(source, server, tmp_path):
     partitions = ["a", "b", "c", "d"]
     source.rest("collections/create", collectionName="ordered", dimension=2, params={"shardsNum": 2})
+    source.rest("collections/drop_properties", collectionName="ordered", propertyKeys=[ON_CONFLICT])  # As in Milvus.
     # Each key has its own order of partitions and sequence of values. Equal values hide which partition a query has chosen.
     histories = [list(zip(order, values)) for order in itertools.permutations(partitions)
                  for values in ([0], [0, 1], [0, 1, 2], [0, 1, 2, 3], [0, 1, 0, 0], [0, 0, 1, 0], [0, 1, 0, 1], [0, 0, 0])]
@@ -189,7 +191,7 @@ def test_copies_keep_the_order_of_a_keys_rows_in_all_partitions(source, server, 
 
 
 def test_migration_reports_what_it_cannot_copy(source, server):
-    source.rest("databases/create", dbName="odd")
+    source.rest("databases/create", dbName="odd", properties={ON_CONFLICT: "allow"})
     for name in "taken", "released", "duplicates":
         source.rest("collections/create", dbName="odd", collectionName=name, dimension=2)
         source.rest("entities/insert", dbName="odd", collectionName=name, data=[{"id": 1, "vector": [1, 0]}] * (1 + (name == "duplicates")))

@@ -132,7 +132,7 @@ def test_the_loser_of_a_race_is_told_which_rows_it_wrote(server, client):
 def test_a_policy_applies_from_its_change_on_and_defaults_only_to_new_collections(server, client):
     client.create_database("shop")
     shop = MilvusClient(server.uri, token=ROOT, db_name="shop")
-    old = create(shop)
+    old = create(shop, {ON_CONFLICT: "allow"})
     client.alter_database_properties("shop", {ON_CONFLICT: "replace"})
     assert shop.describe_collection(create(shop))["properties"][ON_CONFLICT] == "replace"
     assert shop.insert(old, rows((1, 1), (1, 2)))["insert_count"] == 2
@@ -140,6 +140,7 @@ def test_a_policy_applies_from_its_change_on_and_defaults_only_to_new_collection
     shop.insert(old, rows((1, 3)))
     assert stored(shop, old) == {1: 3}
 
+    shop.alter_collection_properties(old, {ON_CONFLICT: "skip"})
     with pytest.raises(CallFailed, match=ON_CONFLICT):
         server.rest("jobs/import/create", dbName="shop", collectionName=old, files=[["rows.json"]])
     for key, value in [(ON_CONFLICT, "ignore"), (ON_CONFLICT.lower(), "skip"), (VERSION_FIELD, "v"), (VERSION_RULE, "next"),
@@ -262,8 +263,8 @@ def test_the_window_ends(tmp_path):
         assert insert() == 0
 
 
-def test_the_resends_of_pymilvus_duplicate_rows_only_without_a_policy(server, client):
-    plain, unique, auto = create(client), create(client, {ON_CONFLICT: "replace"}), create(client, {REQUEST_IDS: "true"}, auto_id=True)
+def test_the_resends_of_pymilvus_duplicate_rows_only_if_that_is_allowed(server, client):
+    plain, unique, auto = create(client, {ON_CONFLICT: "allow"}), create(client), create(client, {REQUEST_IDS: "true"}, auto_id=True)
     rng, generated = random.Random(1), {}
     with lossy_proxy(("127.0.0.1", server.port), lambda _: rng.random() < 0.1) as uri:
         # With gRPC's global pool, the reconnect of pymilvus can get the broken connection again, and it is not retried.

@@ -158,7 +158,7 @@ def test_an_update_moves_a_row_only_to_a_partition_that_it_names(server, policy)
 
 
 def test_an_update_does_not_hide_a_row_of_another_partition(server):
-    notes = Collection(server, [VECTOR])
+    notes = Collection(server, [VECTOR], properties={"elanus.insert.onConflict": "allow"})
     notes("partitions/create", partitionName="a")
     notes("entities/insert", partitionName="a", data=[{"id": 1, "v": [1, 1]}])
     with pytest.raises(CallFailed, match="1100: the newest row of primary key 1 is not in the default partition"):

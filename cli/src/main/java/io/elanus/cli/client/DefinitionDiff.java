@@ -3,11 +3,13 @@ package io.elanus.cli.client;
 import com.google.protobuf.Message;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.cli.terminal.Terminal;
+import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.proto.common.KeyValuePair;
 import io.elanus.wire.proto.milvus.DescribeCollectionResponse;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -86,13 +88,17 @@ public final class DefinitionDiff {
   /// partitions.
   public static Map<String, Map<String, String>> parts(CollectionDefinition definition) {
     Map<String, Map<String, String>> parts = new LinkedHashMap<>();
-    DescribeCollectionResponse.Builder description = definition.description().toBuilder();
+    // This leaves out the properties that a copy does not get.
+    DescribeCollectionResponse.Builder description =
+        definition.withoutProperties(Set.of()).description().toBuilder();
     if (!definition.partitions().isEmpty()) {
       description.clearNumPartitions();
     }
     var schema = description.getSchema();
     Map<String, String> collection = values(description.clearSchema().build());
     collection.remove(PropertyKeys.MAX_FIELD_ID);
+    collection.computeIfPresent(
+        WritePolicy.ON_CONFLICT, (_, rule) -> rule.toLowerCase(Locale.ROOT));
     collection.putAll(
         values(schema.toBuilder().clearFields().clearStructArrayFields().clearFunctions().build()));
     parts.put("collection", collection);
