@@ -401,7 +401,7 @@ class ClusterNodeIT {
     assertThat(paths("wal.appendimpl"))
         .contains(
             rest + "collections/create/wal.broadcast/wal.append/wal.appendimpl",
-            rest + "entities/insert/wal.autocommit/wal.append/wal.appendimpl");
+            rest + "entities/insert/wal.txn/wal.append/wal.appendimpl");
     assertThat(paths("wal.bc_callback"))
         .containsOnly(rest + "collections/create/wal.broadcast/wal.bc_callback");
     assertThat(paths("Delegator-waitTSafe"))

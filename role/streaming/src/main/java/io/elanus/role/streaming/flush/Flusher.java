@@ -635,7 +635,9 @@ public final class Flusher {
         return flushDeltasIfFull(shard, item);
       }
       case Message.Flush flush -> {
-        return flushSegment(shard, flush.segmentId());
+        // A replacing insert deletes its keys, which would hold the checkpoint before its segment.
+        CompletableFuture<?> flushed = flushSegment(shard, flush.segmentId());
+        return flushed == null ? null : flushed.thenCompose(_ -> uploader.flushDeltas(shard));
       }
       case Message.ManualFlush _ -> {
         checkpointer.markDue(shard.vchannel());
