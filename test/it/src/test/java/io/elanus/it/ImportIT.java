@@ -171,7 +171,10 @@ class ImportIT {
   void concurrentWritesAreOrderedAfterImport() throws Exception {
     write(20_000);
     try (Elanus db = start()) {
-      ok(db, "collections/create", "{'collectionName':'a','dimension':2}");
+      ok(
+          db,
+          "collections/create",
+          "{'collectionName':'a','dimension':2,'properties':{'elanus.insert.onConflict':'allow'}}");
       String job = createJob(db, "", "a");
       ok(db, "entities/delete", "{'collectionName':'a','filter':'id in [0,1,2]'}");
       ok(db, "entities/upsert", "{'collectionName':'a','data':[{'id':5,'vector':[1,1],'tag':99}]}");

@@ -79,7 +79,7 @@ final class ReplicationSimulation {
   }
 
   private void addSite(String id, long seed, boolean isGray) {
-    Map<String, String> settings = new TreeMap<>(SimCluster.SETTINGS);
+    Map<String, String> settings = SimCluster.settingsFor(seed);
     if (hasFaults && SimCluster.closesIdleCollections(seed)) {
       settings.putAll(SimCluster.IDLE_SETTINGS);
     }

@@ -21,6 +21,7 @@ import io.elanus.server.node.ClusterProcess;
 import io.elanus.server.node.Host;
 import io.elanus.server.storage.OpenStorageBackends;
 import io.elanus.wire.message.MessageType;
+import io.elanus.wire.meta.WritePolicy;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -85,6 +86,14 @@ final class SimCluster implements Deployment {
           "elanus.idle.maxOpenedAtStart", "0",
           "elanus.streaming.sealCheckInterval", "700ms",
           "queryCoord.checkInterval", "150ms");
+
+  /// Returns [#SETTINGS] with a rule for conflicts. Two in three runs allow duplicates, because
+  /// replacing a row hides a write that is applied twice.
+  static Map<String, String> settingsFor(long seed) {
+    Map<String, String> settings = new TreeMap<>(SETTINGS);
+    settings.put(WritePolicy.ON_CONFLICT, Math.floorMod(seed, 3) == 0 ? "replace" : "allow");
+    return settings;
+  }
 
   /// Returns whether a run with random faults uses [#IDLE_SETTINGS], as two in five do.
   static boolean closesIdleCollections(long seed) {

@@ -11,7 +11,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
@@ -77,7 +76,7 @@ public final class Simulation {
     this.scheduler = new SimScheduler(rng.split("schedule"));
     this.network = new SimNetwork(scheduler, rng.split("network"), mutation);
     Rng deploymentRng = rng.split("deployment");
-    Map<String, String> settings = new TreeMap<>(SimCluster.SETTINGS);
+    Map<String, String> settings = SimCluster.settingsFor(seed);
     if (Math.floorMod(seed, 11) > 6) {
       settings.remove(SimCluster.SMALL_COLLECTIONS);
     }
