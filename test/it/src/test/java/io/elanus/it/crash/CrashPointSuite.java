@@ -58,6 +58,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -401,8 +403,11 @@ abstract class CrashPointSuite {
   /// Runs the operation without a crash and returns the names of the storage steps that it passed.
   private List<String> stepsOf(Kind kind) throws Exception {
     String name = kind.label() + "_whole";
-    String row = "{\"id\":1,\"v\":[1,2,3,4]}\n";
-    storage().objects().put(FILE, row.repeat(FILE_ROWS).getBytes(StandardCharsets.UTF_8));
+    String rows =
+        IntStream.range(0, FILE_ROWS)
+            .mapToObj("{\"id\":%d,\"v\":[1,2,3,4]}\n"::formatted)
+            .collect(Collectors.joining());
+    storage().objects().put(FILE, rows.getBytes(StandardCharsets.UTF_8));
     try (Incarnation server = new Incarnation(storage())) {
       for (DdlRequest earlier : kind.prerequisites(name)) {
         server.ddl(earlier, "");

@@ -236,6 +236,7 @@ class FailoverIT {
                 .mapToInt(body -> body instanceof Message.Insert insert ? insert.rows().rows() : 0)
                 .sum())
         .isEqualTo(3);
-    assertThat(lost).filteredOn(Message.Delete.class::isInstance).hasSize(1);
+    // Each of the two inserts deletes its keys first.
+    assertThat(lost).filteredOn(Message.Delete.class::isInstance).hasSize(1 + 2);
   }
 }

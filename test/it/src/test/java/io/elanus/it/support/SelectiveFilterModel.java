@@ -93,6 +93,7 @@ public final class SelectiveFilterModel {
         "collections/create",
         """
         {'collectionName':'%s','params':{'consistencyLevel':'Strong','shardsNum':3},
+         'properties':{'elanus.insert.onConflict':'allow'},
          'indexParams':[{'fieldName':'v','indexType':'AUTOINDEX','metricType':'L2'}],
          'schema':{'enableDynamicField':true,'fields':[
           {'fieldName':'id','dataType':'Int64','isPrimary':true},

@@ -77,7 +77,7 @@ final class UnreplicatedWrites {
         .thenApply(batch -> {
           batch.entries().stream()
               .filter(entry -> entry.tick().isAfter(replicated))
-              .forEach(entry -> entry.messages().forEach(this::count));
+              .forEach(entry -> count(entry.messages()));
           return batch.next();
         })
         .exceptionallyCompose(failure -> {
@@ -87,6 +87,14 @@ final class UnreplicatedWrites {
               : CompletableFuture.failedFuture(failure);
         })
         .thenCompose(next -> scan(log, next, replicated));
+  }
+
+  /// Counts one unit. The deletes of a write that replaces rows lose no key.
+  private void count(List<WalMessage> unit) {
+    boolean inserts = unit.stream().anyMatch(message -> message.body() instanceof Message.Insert);
+    unit.stream()
+        .filter(message -> !(inserts && message.body() instanceof Message.Delete))
+        .forEach(this::count);
   }
 
   private void count(WalMessage message) {
