@@ -202,10 +202,10 @@ class AllocationFuzzIT {
   }
 
   @Test
-  void reservesThePositionsOfAPhrase() {
+  void keepsThePositionsOfARepeatedWordOnce() {
     assertThat(succeeds(query("lists", "phrase_match(text, 'a a')"))).isTrue();
     assertThat(succeeds(query("lists", "phrase_match(text, '" + "a ".repeat(20_000) + "')")))
-        .isFalse();
+        .isTrue();
   }
 
   @Test
