@@ -137,7 +137,7 @@ def test_the_insert_privilege_adds_keys_but_replaces_none(server: Server, folder
             collection.as_writer("jobs/import/create", files=collection.files([(1, 2)]), options=options)
 
     collection.call("collections/load")
-    wait_for("both partitions", lambda: len(collection.stored()) == 6)
+    wait_for("both partitions", lambda: len(server.rows(collection.name)) == 6, tolerate=CallFailed)
     assert collection.stored() == {1: 0, 2: 0, 3: 1, 4: 1, 5: 1, 6: 1}
 
 
