@@ -30,6 +30,8 @@ final class ServerHeap {
     // The JVM rejects a minimum above the maximum, so the two ratios are only set together.
     if (!user.anyStartsWith("-XX:MinHeapFreeRatio", "-XX:MaxHeapFreeRatio")) {
       options.addAll(List.of("-XX:MinHeapFreeRatio=25", "-XX:MaxHeapFreeRatio=45"));
+      // G1 would start marking at 45%, which a heap of that size exceeds as soon as marking ends.
+      options.add("-XX:InitiatingHeapOccupancyPercent=80");
     }
     options.addAll(
         List.of(

@@ -74,6 +74,12 @@ class LauncherPlanTest {
   }
 
   @Test
+  void startsMarkingOnlyAboveTheOccupancyOfAResizedHeap() throws IOException {
+    assertThat(plan("standalone").options())
+        .contains("-XX:MinHeapFreeRatio=25", "-XX:InitiatingHeapOccupancyPercent=80");
+  }
+
+  @Test
   void limitsMallocArenasOfServersUnlessUserDoes() throws IOException {
     assertThat(mallocVariables("querynode"))
         .containsExactlyInAnyOrder("MALLOC_ARENA_MAX=2", "MALLOC_MMAP_THRESHOLD_=262144");
