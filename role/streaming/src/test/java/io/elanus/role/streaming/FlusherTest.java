@@ -597,6 +597,29 @@ final class FlusherTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void partitionsTogetherKeepNoMoreGrowingRowsThanOneSegment(boolean insertsGoOn) {
+    try (StreamingHarness harness =
+        new StreamingHarness().with("dataCoord.segment.maxSize", "8").open()) {
+      harness.createCollection(1);
+      harness.appendOne(insert(1, 0, 200_000));
+      harness.threads.advance(Duration.ofSeconds(90));
+      assertThat(harness.coord.segments).isEmpty();
+
+      harness.appendOne(
+          insert(1, StreamingFixtures.OTHER_PARTITION, /* version= */ 1, 200_000, 200_000));
+      for (int i = 0; i < 20; i++) {
+        if (insertsGoOn) {
+          harness.appendOne(insert(1, 400_000 + i, 1));
+        }
+        harness.threads.advance(Duration.ofSeconds(1));
+      }
+
+      assertThat(harness.coord.segments).isNotEmpty();
+    }
+  }
+
   @Test
   void replayOfManyUnflushedShardsLetsTheServerStartFirst() {
     try (StreamingHarness harness = new StreamingHarness().open()) {

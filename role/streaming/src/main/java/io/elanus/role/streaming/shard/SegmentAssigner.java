@@ -28,6 +28,14 @@ public final class SegmentAssigner {
   /// have the size of this many full ones, a segment is sealed as soon as it is worth an index.
   private static final int MAX_SCANNED_SEGMENTS = 4;
 
+  /// That limit suits a bulk load, which fills segments quickly. Otherwise the growing segments of
+  /// a shard may together have the size of one full segment. Beyond that, those of this size are
+  /// sealed when their inserts pause, or when they have had time to grow.
+  private static final long MIN_EARLY_SEAL_BYTES = 2 << 20;
+
+  private static final long EARLY_SEAL_IDLE_MS = 5_000;
+  private static final long EARLY_SEAL_AGE_MS = 60_000;
+
   private final SealConfig config;
   private final long maxSegmentBytes;
   private final long maxSegmentRows;
@@ -128,17 +136,24 @@ public final class SegmentAssigner {
     return flushes;
   }
 
-  /// Returns the segments that are idle, too old, or keep too much of the log from being truncated.
+  /// Returns the segments that are idle, too old, keep too much of the log from being truncated, or
+  /// make a search scan too many rows.
+  ///
   /// `nowMs` is a [io.elanus.base.time.HybridTs#monotonicMs], here and in [#isIdle].
   public List<GrowingSegmentState> findStale(ShardState shard, long nowMs, long channelBytes) {
     List<GrowingSegmentState> stale = new ArrayList<>();
+    boolean scansTooMuch = shard.growingBytes() >= config.maxSizeBytes();
     for (GrowingSegmentState segment : shard.growing()) {
       long idleMs = nowMs - segment.lastTick().monotonicMs();
       long ageMs = nowMs - segment.createdTick().monotonicMs();
       boolean idle =
           idleMs >= config.maxIdleTime().toMillis() && segment.bytes() >= config.minIdleSizeBytes();
       boolean holdsLog = channelBytes - segment.origin().channelBytes() >= config.maxReplayBytes();
-      if (idle || ageMs >= config.maxLife().toMillis() || holdsLog) {
+      boolean slowsSearches =
+          scansTooMuch
+              && segment.bytes() >= MIN_EARLY_SEAL_BYTES
+              && (idleMs >= EARLY_SEAL_IDLE_MS || ageMs >= EARLY_SEAL_AGE_MS);
+      if (idle || ageMs >= config.maxLife().toMillis() || holdsLog || slowsSearches) {
         stale.add(segment);
       }
     }
