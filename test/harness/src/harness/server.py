@@ -4,12 +4,12 @@ import json
 import os
 import re
 import signal
-import subprocess
 import urllib.error
 import urllib.request
 from pathlib import Path
 
 from harness import ELANUS, CallFailed, Failure, rest
+from harness.command_host import run_command
 from harness.process import Process, free_port, is_running, wait_for
 
 READY = "elanus ready"
@@ -119,8 +119,7 @@ class Server(Process):
     def run(self, *arguments, status=0, **variables):
         """Runs a client command and returns the completed process. Fails on another exit status and on a stack trace."""
         environment = self.environment | {"ELANUS_TOKEN": self.token} | variables
-        result = subprocess.run(self.client_command(*arguments), capture_output=True, text=True, env=environment,
-                                timeout=COMMAND_TIMEOUT_SECONDS)
+        result = run_command(self.client_command(*arguments), environment, COMMAND_TIMEOUT_SECONDS)
         if result.returncode != status or "\tat " in result.stderr:
             raise Failure(f"`{' '.join(map(str, arguments))}` on {self.name} must exit with {status} and without a stack trace, "
                           f"but exited with {result.returncode}:\n{result.stdout}{result.stderr}")
