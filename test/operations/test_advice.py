@@ -69,7 +69,7 @@ def test_advice_on_repeating_the_deletes_of_a_lost_delta_log(tmp_path):
         flushed_segment(server, "notes")
         server.rest("entities/delete", collectionName="notes", filter="id > 1")
         flush(server, "notes")
-        damage(next(server.data.glob("objects/deltas/*/*/*")))
+        damage(max(server.data.glob("objects/deltas/*/*/*")))  # The latest: a compaction may have replaced an earlier one.
         assert "loaded again" in server.run("repair", "--yes").stdout
         assert keys_of(server, "notes") == [1, 2]
         server.rest("entities/delete", collectionName="notes", filter="id > 1")
