@@ -12,7 +12,8 @@ run_python() {
   "$work/pymilvus-$1/bin/python" "${@:2}"
 }
 
-run_pytest() { run_python "$1" -m pytest -q --durations=20 "${@:2}"; }
+# The server is built, so the launcher need not look for changed sources at each of a thousand starts.
+run_pytest() { ELANUS_BUILDING=1 run_python "$1" -m pytest -q --durations=20 "${@:2}"; }
 
 # Few processes of the tests live long enough for the optimizing compiler to pay off, and the quick one pays off only
 # for the hottest methods. Tests whose results depend on the SIMD kernels remove these options.
