@@ -16,15 +16,17 @@ import tools.jackson.databind.node.ObjectNode;
 /// addresses come from the server's settings.
 ///
 /// @param headers the authentication headers, which must not be logged
-/// @param batchSize the maximum number of texts per call
 record EmbeddingProvider(
     URI uri,
     Map<String, String> headers,
-    int batchSize,
+    BatchLimit limit,
     RequestEncoder encoder,
     ResponseDecoder decoder) {
   /// The prompt is copied for each text, and the client chooses the size of a batch.
   private static final int MAX_PROMPT_CHARS_PER_BATCH = 256 << 10;
+
+  private static final BatchLimit OPENAI_LIMIT =
+      new BatchLimit(/* texts= */ 128, /* tokens= */ 300_000);
 
   private static final Set<String> INT8_PROVIDERS = Set.of("voyageai", "cohere");
 
@@ -113,7 +115,7 @@ record EmbeddingProvider(
     return new EmbeddingProvider(
         params.url("https://api.openai.com/v1/embeddings"),
         params.bearer("MILVUS_OPENAI_API_KEY"),
-        /* batchSize= */ 128,
+        OPENAI_LIMIT,
         openAiRequest(params),
         EmbeddingProvider::decodeOpenAiVectors);
   }
@@ -135,7 +137,7 @@ record EmbeddingProvider(
             .url("https://" + resource + ".openai.azure.com")
             .resolve("/openai/deployments/" + model + "/embeddings?api-version=2024-06-01"),
         Map.of("api-key", key),
-        /* batchSize= */ 128,
+        OPENAI_LIMIT,
         openAiRequest(params),
         EmbeddingProvider::decodeOpenAiVectors);
   }
@@ -144,23 +146,24 @@ record EmbeddingProvider(
     return new EmbeddingProvider(
         params.url("https://api.siliconflow.cn/v1/embeddings"),
         params.bearer("MILVUS_SILICONFLOW_API_KEY"),
-        /* batchSize= */ 32,
+        new BatchLimit(/* texts= */ 32),
         openAiRequest(params),
         EmbeddingProvider::decodeOpenAiVectors);
   }
 
   private static EmbeddingProvider voyage(EmbeddingParams params) {
-    boolean truncation = params.getBoolean("truncation", false);
+    ObjectNode options = params.flagIfSet("truncation");
     return new EmbeddingProvider(
         params.url("https://api.voyageai.com/v1/embeddings"),
         params.bearer("MILVUS_VOYAGEAI_API_KEY"),
-        /* batchSize= */ 128,
+        // Some models accept more tokens.
+        new BatchLimit(/* texts= */ 128, /* tokens= */ 120_000),
         (texts, isQuery) -> {
           ObjectNode body =
               body(params.model(), "input", texts)
                   .put("input_type", isQuery ? "query" : "document")
-                  .put("truncation", truncation)
-                  .put("output_dtype", params.isInt8() ? "int8" : "float");
+                  .put("output_dtype", params.isInt8() ? "int8" : "float")
+                  .setAll(options);
           return params.dim() == 0 ? body : body.put("output_dimension", params.dim());
         },
         EmbeddingProvider::decodeOpenAiVectors);
@@ -175,7 +178,7 @@ record EmbeddingProvider(
     return new EmbeddingProvider(
         params.url("https://api.cohere.com/v2/embed"),
         params.bearer("MILVUS_COHERE_API_KEY"),
-        /* batchSize= */ 96,
+        new BatchLimit(/* texts= */ 96),
         (texts, isQuery) -> {
           ObjectNode body = body(params.model(), "texts", texts).put("truncate", truncate);
           body.putArray("embedding_types").add(type);
@@ -188,12 +191,11 @@ record EmbeddingProvider(
   }
 
   private static EmbeddingProvider tei(EmbeddingParams params) {
-    boolean truncate = params.getBoolean("truncate", false);
-    String direction = params.truncationDirection();
+    ObjectNode options = params.teiTruncation();
     return new EmbeddingProvider(
         params.endpoint("/embed"),
         params.bearerOfEndpoint("MILVUS_TEI_API_KEY"),
-        params.batchSize(/* defaultValue= */ 32),
+        new BatchLimit(params.batchSize(/* defaultValue= */ 32)),
         (texts, isQuery) -> {
           String prompt = params.prompt(isQuery);
           if ((long) prompt.length() * texts.size() > MAX_PROMPT_CHARS_PER_BATCH) {
@@ -203,10 +205,7 @@ record EmbeddingProvider(
                 0,
                 MAX_PROMPT_CHARS_PER_BATCH);
           }
-          ObjectNode body =
-              body("", "inputs", texts.stream().map(prompt::concat).toList())
-                  .put("truncate", truncate);
-          return direction.isEmpty() ? body : body.put("truncation_direction", direction);
+          return body("", "inputs", texts.stream().map(prompt::concat).toList()).setAll(options);
         },
         response -> List.copyOf(response.values()));
   }
@@ -216,7 +215,12 @@ record EmbeddingProvider(
         params.url(
             "https://dashscope.aliyuncs.com/api/v1/services/embeddings/text-embedding/text-embedding"),
         params.bearer("MILVUS_DASHSCOPE_API_KEY"),
-        params.model().equals("text-embedding-v3") ? 6 : 25,
+        new BatchLimit(
+            switch (params.model()) {
+              case "text-embedding-v3" -> 6;
+              case "text-embedding-v4" -> 10;
+              default -> 25;
+            }),
         (texts, isQuery) -> {
           ObjectNode body = ModelHttpClient.JSON.createObjectNode().put("model", params.model());
           texts.forEach(body.putObject("input").putArray("texts")::add);
@@ -245,7 +249,7 @@ record EmbeddingProvider(
                 + URLEncoder.encode(name, StandardCharsets.UTF_8)
                 + ":batchEmbedContents"),
         Map.of("x-goog-api-key", params.requiredKey("MILVUS_GEMINI_API_KEY")),
-        /* batchSize= */ 32,
+        new BatchLimit(/* texts= */ 32),
         (texts, isQuery) -> {
           ObjectNode body = ModelHttpClient.JSON.createObjectNode();
           ArrayNode requests = body.putArray("requests");

@@ -18,20 +18,25 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /// Posts JSON to model providers. Transient failures (I/O errors, timeouts, HTTP 429 and 5xx) are
-/// retried with exponential backoff starting at one second. Headers contain API keys and never
-/// appear in logs or errors.
+/// retried with exponential backoff starting at one second, or after the response's `Retry-After`
+/// if that is longer. Headers contain API keys and never appear in logs or errors.
 ///
 /// Thread-safe.
 final class ModelHttpClient implements AutoCloseable {
@@ -45,6 +50,10 @@ final class ModelHttpClient implements AutoCloseable {
   private static final int DEFAULT_MAX_ATTEMPTS = 3;
   private static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofSeconds(1), TIMEOUT);
+
+  /// Rate limits are per minute, so a longer `Retry-After` means that a quota is used up.
+  private static final Duration MAX_RETRY_AFTER = Duration.ofMinutes(2);
+
   private static final int MAX_ERROR_BODY_CHARS = 500;
 
   private final int maxAttempts;
@@ -80,9 +89,9 @@ final class ModelHttpClient implements AutoCloseable {
   }
 
   /// Sends `body` and returns the parsed response. Fails with SERVICE_UNAVAILABLE once the retries
-  /// are exhausted, with FUNCTION_FAILED if the provider rejects the request, or with
-  /// DEADLINE_EXCEEDED if an attempt would start after the deadline. A cancellation aborts the
-  /// exchange and fails the call.
+  /// are exhausted or the provider asks for too long a wait, with FUNCTION_FAILED if the provider
+  /// rejects the request, or with DEADLINE_EXCEEDED if an attempt would start after the deadline. A
+  /// cancellation aborts the exchange and fails the call.
   CompletableFuture<JsonNode> post(
       URI uri, Map<String, String> headers, JsonNode body, CallContext context) {
     HttpRequest.Builder request =
@@ -99,22 +108,55 @@ final class ModelHttpClient implements AutoCloseable {
 
   /// Sends `request`, and repeats it after transient failures.
   private CompletableFuture<JsonNode> send(HttpRequest request, CallContext context) {
+    AtomicReference<Duration> requestedWait = new AtomicReference<>(Duration.ZERO);
+    CompletableFuture<Void> cancelled = new CompletableFuture<>();
+    Cancellation.Registration wakeUp =
+        context.cancellation().onCancel(_ -> cancelled.complete(null));
     return Scheduler.on(threads, executor)
-        .retry(
+        .<JsonNode>retry(
             () -> {
               context.cancellation().check();
               return context.deadline().hasPassed(threads.clock())
                   ? CompletableFuture.failedFuture(DbException.of(ErrorCode.DEADLINE_EXCEEDED))
-                  : exchange(request, context).thenApply(ModelHttpClient::read);
+                  : exchange(request, context)
+                      .thenApply(response -> {
+                        requestedWait.set(retryAfter(response));
+                        return read(response);
+                      });
             },
-            (cause, retries) -> {
-              context.cancellation().check();
-              DbException error = classify(cause);
-              if (error.code() != ErrorCode.SERVICE_UNAVAILABLE || retries + 1 == maxAttempts) {
-                throw error;
-              }
-              return BACKOFF.delay(retries);
-            });
+            (cause, retries) ->
+                delayAfter(
+                    classify(cause), retries, requestedWait.getAndSet(Duration.ZERO), context),
+            cancelled::thenRun)
+        .whenComplete((_, _) -> wakeUp.close());
+  }
+
+  /// Returns the delay before the next attempt, or throws if there is none.
+  private Duration delayAfter(
+      DbException error, int retries, Duration requestedWait, CallContext context) {
+    context.cancellation().check();
+    if (error.code() != ErrorCode.SERVICE_UNAVAILABLE || retries + 1 == maxAttempts) {
+      throw error;
+    }
+    if (requestedWait.compareTo(MAX_RETRY_AFTER) > 0
+        || requestedWait.compareTo(context.deadline().remaining(threads.clock())) > 0) {
+      throw error.inContext("the model service asks to wait " + requestedWait.toSeconds() + " s");
+    }
+    return Collections.max(List.of(BACKOFF.delay(retries), requestedWait));
+  }
+
+  /// Returns the wait in `Retry-After`, which holds seconds or a date, or zero if it has neither.
+  private Duration retryAfter(HttpResponse<?> response) {
+    String value = response.headers().firstValue("Retry-After").orElse("0");
+    if (value.matches("\\d{1,18}")) {
+      return Duration.ofSeconds(Long.parseLong(value));
+    }
+    try {
+      Instant end = DateTimeFormatter.RFC_1123_DATE_TIME.parse(value, Instant::from);
+      return Duration.between(Instant.ofEpochMilli(threads.clock().wallMs()), end);
+    } catch (DateTimeParseException _) {
+      return Duration.ZERO;
+    }
   }
 
   /// Makes one attempt, with limits on the response size and on the time to its last byte. The

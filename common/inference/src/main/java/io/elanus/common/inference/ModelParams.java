@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.node.ObjectNode;
 
 /// The case-insensitive parameters of an embedding or rerank function, combined with the settings
 /// of its provider. Accessors throw PARAMETER_INVALID for a malformed value.
@@ -83,13 +84,19 @@ class ModelParams {
     }
   }
 
-  final boolean getBoolean(String name, boolean defaultValue) {
-    String text = get(name, Boolean.toString(defaultValue)).toLowerCase(Locale.ROOT);
+  /// Returns a JSON object with the boolean parameter `name`, or an empty one if it is not set, so
+  /// that the provider's default applies.
+  final ObjectNode flagIfSet(String name) {
+    ObjectNode members = ModelHttpClient.JSON.createObjectNode();
+    String text = get(name, "").toLowerCase(Locale.ROOT);
+    if (text.isEmpty()) {
+      return members;
+    }
     if (!text.equals("true") && !text.equals("false")) {
       throw DbException.invalid(
           "[%s param's value: %s] is invalid, only supports: [true/false]".formatted(name, text));
     }
-    return text.equals("true");
+    return members.put(name, text.equals("true"));
   }
 
   /// Returns the maximum number of texts per call: `max_client_batch_size`, capped at 100,000.
@@ -102,8 +109,9 @@ class ModelParams {
     return (int) Math.min(batchSize, 100_000);
   }
 
-  /// Returns the side from which TEI truncates long input; empty for its default.
-  final String truncationDirection() {
+  /// Returns the members of a request that tell TEI whether and from which side to truncate.
+  final ObjectNode teiTruncation() {
+    ObjectNode members = flagIfSet("truncate");
     String direction = get("truncation_direction", "");
     if (!List.of("", "Left", "Right").contains(direction)) {
       throw DbException.invalid(
@@ -111,7 +119,7 @@ class ModelParams {
               + direction
               + "] is not invalid, only supports [Left/Right]");
     }
-    return direction;
+    return direction.isEmpty() ? members : members.put("truncation_direction", direction);
   }
 
   /// Returns the configured URL of the provider, or `defaultValue`.

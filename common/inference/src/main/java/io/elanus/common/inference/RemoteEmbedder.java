@@ -2,6 +2,7 @@ package io.elanus.common.inference;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.wire.service.CallContext;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,39 +12,35 @@ import tools.jackson.databind.JsonNode;
 /// Embeds texts through a remote provider. Batches are sent sequentially to avoid bursts.
 ///
 /// Thread-safe.
-record RemoteEmbedder(ModelHttpClient http, EmbeddingProvider provider) implements Embedder {
-  /// Maximum number of provider calls per client request.
+///
+/// @param batchSize the function's limit on the texts per call, which applies if it is below the
+///   provider's
+record RemoteEmbedder(ModelHttpClient http, EmbeddingProvider provider, int batchSize)
+    implements Embedder {
+  /// A client request can have as many texts as this many calls of the provider.
   private static final int MAX_CALLS = 5;
 
   @Override
   public int maxTexts() {
-    return provider.batchSize() * MAX_CALLS;
+    return provider.limit().texts() * MAX_CALLS;
   }
 
   @Override
   public CompletableFuture<List<float[]>> embed(
       List<String> texts, boolean areQueries, CallContext context) {
-    return embedBatches(new ArrayList<>(texts.size()), texts, areQueries, context);
-  }
-
-  /// Appends the vectors of the first batch of `remaining` to `out`, and then continues with the
-  /// rest.
-  private CompletableFuture<List<float[]>> embedBatches(
-      List<float[]> out, List<String> remaining, boolean areQueries, CallContext context) {
-    if (remaining.isEmpty()) {
-      return CompletableFuture.completedFuture(out);
-    }
-    List<String> batch = remaining.subList(0, Math.min(remaining.size(), provider.batchSize()));
-    return http.post(
-            provider.uri(),
-            provider.headers(),
-            provider.encoder().encode(batch, areQueries),
-            context)
-        .thenCompose(response -> {
-          read(response, batch.size(), out);
-          return embedBatches(
-              out, remaining.subList(batch.size(), remaining.size()), areQueries, context);
-        });
+    List<float[]> out = new ArrayList<>(texts.size());
+    BatchLimit limit =
+        new BatchLimit(Math.min(batchSize, provider.limit().texts()), provider.limit().tokens());
+    return Futures.forEach(
+            limit.split(texts, /* query= */ ""),
+            batch ->
+                http.post(
+                        provider.uri(),
+                        provider.headers(),
+                        provider.encoder().encode(batch, areQueries),
+                        context)
+                    .thenAccept(response -> read(response, batch.size(), out)))
+        .thenApply(_ -> out);
   }
 
   private void read(JsonNode response, int expectedCount, List<float[]> out) {

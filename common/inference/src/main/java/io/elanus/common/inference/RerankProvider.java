@@ -10,11 +10,10 @@ import tools.jackson.databind.node.ObjectNode;
 /// The HTTP protocol of a remote rerank provider, configured for one search.
 ///
 /// @param headers the authentication headers, which must not be logged
-/// @param batchSize the maximum number of documents per call
 record RerankProvider(
     URI uri,
     Map<String, String> headers,
-    int batchSize,
+    BatchLimit limit,
     RequestEncoder encoder,
     ResponseDecoder decoder) {
   /// Builds the request body that scores a batch of documents against `query`.
@@ -78,16 +77,12 @@ record RerankProvider(
   }
 
   private static RerankProvider tei(ModelParams params) {
-    boolean truncate = params.getBoolean("truncate", false);
-    String direction = params.truncationDirection();
+    ObjectNode options = params.teiTruncation();
     return new RerankProvider(
         params.endpoint("/rerank"),
         params.bearerOfEndpoint("MILVUS_TEI_API_KEY"),
-        params.batchSize(/* defaultValue= */ 32),
-        (query, documents) -> {
-          ObjectNode body = body(query, "texts", documents).put("truncate", truncate);
-          return direction.isEmpty() ? body : body.put("truncation_direction", direction);
-        },
+        new BatchLimit(params.batchSize(/* defaultValue= */ 32)),
+        (query, documents) -> body(query, "texts", documents).setAll(options),
         new ResponseDecoder("", "score"));
   }
 
@@ -95,7 +90,7 @@ record RerankProvider(
     return new RerankProvider(
         params.endpoint("/rerank"),
         params.bearerOfEndpoint("MILVUS_VLLM_API_KEY"),
-        params.batchSize(/* defaultValue= */ 32),
+        new BatchLimit(params.batchSize(/* defaultValue= */ 32)),
         (query, documents) ->
             withNumbers(body(query, "documents", documents), params, "truncate_prompt_tokens"),
         ResponseDecoder.RESULTS);
@@ -108,15 +103,12 @@ record RerankProvider(
             "https://api.voyageai.com/v1/rerank",
             "MILVUS_VOYAGEAI_API_KEY",
             new ResponseDecoder("/data", "relevance_score"));
-    if (params.get("truncation", "").isEmpty()) {
-      return plain;
-    }
-    boolean truncation = params.getBoolean("truncation", true);
+    ObjectNode options = params.flagIfSet("truncation");
     return new RerankProvider(
         plain.uri,
         plain.headers,
-        plain.batchSize,
-        (query, documents) -> plain.encoder.encode(query, documents).put("truncation", truncation),
+        new BatchLimit(plain.limit.texts(), params.model().equals("rerank-1") ? 100_000 : 300_000),
+        (query, documents) -> plain.encoder.encode(query, documents).setAll(options),
         plain.decoder);
   }
 
@@ -142,7 +134,7 @@ record RerankProvider(
     return new RerankProvider(
         params.url(address),
         params.bearer(keyEnvVariable),
-        params.batchSize(/* defaultValue= */ 128),
+        new BatchLimit(params.batchSize(/* defaultValue= */ 128)),
         (query, documents) ->
             withNumbers(
                 body(query, "documents", documents).put("model", model), params, numericParams),
@@ -154,7 +146,7 @@ record RerankProvider(
     return new RerankProvider(
         params.url("https://dashscope.aliyuncs.com/api/v1/services/rerank/text-rerank/text-rerank"),
         params.bearer("MILVUS_DASHSCOPE_API_KEY"),
-        params.batchSize(/* defaultValue= */ 128),
+        new BatchLimit(params.batchSize(/* defaultValue= */ 128)),
         (query, documents) -> {
           ObjectNode body = ModelHttpClient.JSON.createObjectNode().put("model", model);
           body.set("input", body(query, "documents", documents));

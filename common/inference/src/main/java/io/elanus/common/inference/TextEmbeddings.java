@@ -211,7 +211,7 @@ public final class TextEmbeddings implements AutoCloseable {
 
   /// Embeds texts with one function.
   ///
-  /// @param texts non-empty strings; for a remote provider, at most five batches
+  /// @param texts non-empty strings; at most [Embedder#maxTexts]
   /// @param areQueries true for search queries and false for documents
   /// @return one vector per text, as little-endian float32 or int8 values according to `output`
   public CompletableFuture<List<byte[]>> embed(
@@ -238,7 +238,11 @@ public final class TextEmbeddings implements AutoCloseable {
   private Embedder embedder(FunctionSchema function, FieldSchema output, ModelHttpClient client) {
     EmbeddingParams params = new EmbeddingParams(function, output, config);
     if (!params.isLocal()) {
-      return embedders.apply(new RemoteEmbedder(client, EmbeddingProvider.of(params)));
+      return embedders.apply(
+          new RemoteEmbedder(
+              client,
+              EmbeddingProvider.of(params),
+              params.batchSize(/* defaultValue= */ Integer.MAX_VALUE)));
     }
     params.requireFloats();
     return embedders.apply(new LocalEmbedder(local, params, output.dim()));

@@ -48,17 +48,17 @@ public final class TextReranker implements AutoCloseable {
       throw DbException.invalid("rerank provider: [" + modelParams.provider() + "] is disabled");
     }
     Ranker ranker;
-    int batchSize;
+    BatchLimit limit;
     if (modelParams.isLocal()) {
       ModelId model = modelParams.localModel();
       ranker =
           (query, documents) ->
               local.scores(model, query, documents, LocalEmbedder.callOf(context));
-      batchSize = localBatch;
+      limit = new BatchLimit(localBatch);
     } else {
       RerankProvider provider = RerankProvider.of(modelParams);
       ranker = (query, documents) -> callProvider(provider, query, documents, context);
-      batchSize = provider.batchSize();
+      limit = provider.limit();
     }
     CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
     List<List<Float>> scores = new ArrayList<>();
@@ -67,9 +67,7 @@ public final class TextReranker implements AutoCloseable {
       List<String> candidates = documentsByQuery.get(query);
       List<Float> queryScores = new ArrayList<>(candidates.size());
       scores.add(queryScores);
-      for (int from = 0; from < candidates.size(); from += batchSize) {
-        List<String> batch =
-            candidates.subList(from, Math.min(candidates.size(), from + batchSize));
+      for (List<String> batch : limit.split(candidates, queryText)) {
         done =
             done.thenCompose(
                     _ -> {

@@ -23,6 +23,9 @@ final class StubModelServer implements AutoCloseable {
   /// The `Location` header of responses; omitted if empty.
   volatile String location = "";
 
+  /// The `Retry-After` header of responses; omitted if empty.
+  volatile String retryAfter = "";
+
   /// Maps a request body to the response body.
   volatile UnaryOperator<String> handler = body -> "[]";
 
@@ -43,6 +46,9 @@ final class StubModelServer implements AutoCloseable {
           byte[] response = handler.apply(body).getBytes(StandardCharsets.UTF_8);
           if (!location.isEmpty()) {
             exchange.getResponseHeaders().set("Location", location);
+          }
+          if (!retryAfter.isEmpty()) {
+            exchange.getResponseHeaders().set("Retry-After", retryAfter);
           }
           exchange.sendResponseHeaders(status, response.length);
           exchange.getResponseBody().write(response);

@@ -343,6 +343,7 @@ class TextEmbeddingsTest {
     assertThatThrownBy(() ->
             vector(function("openai", Map.of("credential", "broken")), "a", /* isQuery= */ false))
         .hasMessageContaining("the API key of the model service can't be sent")
+        .cause()
         .hasMessageNotContaining("sec\n")
         .hasNoCause();
   }

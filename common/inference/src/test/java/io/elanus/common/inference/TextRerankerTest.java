@@ -88,9 +88,9 @@ class TextRerankerTest {
     assertThat(stub.requests)
         .extracting(StubModelServer.RecordedRequest::body)
         .containsExactly(
-            "{\"query\":\"q\",\"texts\":[\"a\",\"b\"],\"truncate\":false}",
-            "{\"query\":\"q\",\"texts\":[\"c\"],\"truncate\":false}",
-            "{\"query\":\"s\",\"texts\":[\"d\"],\"truncate\":false}");
+            "{\"query\":\"q\",\"texts\":[\"a\",\"b\"]}",
+            "{\"query\":\"q\",\"texts\":[\"c\"]}",
+            "{\"query\":\"s\",\"texts\":[\"d\"]}");
   }
 
   @ParameterizedTest
