@@ -193,7 +193,7 @@ final class EtcdConnection implements AutoCloseable {
   }
 
   /// A linearizable read succeeds only on a member that is in contact with a quorum.
-  private CompletableFuture<Boolean> ping(Client target) {
+  CompletableFuture<Boolean> ping(Client target) {
     return target.getKVClient().get(EtcdKeys.bytes(config.root())).thenApply(_ -> true);
   }
 

@@ -62,6 +62,13 @@ final class EtcdErrors {
         || String.valueOf(cause.getMessage()).contains("requested lease not found");
   }
 
+  /// Returns whether the token has expired, or predates a change of the users or roles.
+  static boolean isTokenRejected(Throwable failure) {
+    return codeOf(failure) == Status.Code.UNAUTHENTICATED
+        || String.valueOf(Futures.unwrap(failure).getMessage())
+            .contains("revision of auth store is old");
+  }
+
   /// Returns whether etcd definitely did not apply the request.
   static boolean isRejected(Throwable failure) {
     return switch (codeOf(failure)) {

@@ -181,6 +181,15 @@ public final class EtcdMetaStore implements MetaStore {
 
   @Override
   public CompletableFuture<Watch> watch(String prefix, Executor executor, WatchListener listener) {
+    // jetcd replaces an expired token for a read, but not for a watch.
+    return config.authEnabled()
+        ? translateErrors(connection.send(connection::ping))
+            .thenCompose(_ -> startWatch(prefix, executor, listener))
+        : startWatch(prefix, executor, listener);
+  }
+
+  private CompletableFuture<Watch> startWatch(
+      String prefix, Executor executor, WatchListener listener) {
     KeyRange range = KeyRange.prefix(prefix);
     WatchOption.Builder option =
         WatchOption.builder().withRange(keys.rangeEnd(range)).withCreateNotify(true);
@@ -221,8 +230,19 @@ public final class EtcdMetaStore implements MetaStore {
 
   @Override
   public CompletableFuture<Void> keepAlive(LeaseId lease) {
+    // etcd checks the token for each renewal. jetcd replaces an expired one for a read, but not
+    // for a renewal.
     return translateErrors(
-            connection.send(client -> client.getLeaseClient().keepAliveOnce(lease.value())))
+        renew(lease)
+            .exceptionallyCompose(failure ->
+                EtcdErrors.isTokenRejected(failure)
+                    ? connection.send(connection::ping).thenCompose(_ -> renew(lease))
+                    : CompletableFuture.failedFuture(failure)));
+  }
+
+  private CompletableFuture<Void> renew(LeaseId lease) {
+    return connection
+        .send(client -> client.getLeaseClient().keepAliveOnce(lease.value()))
         .thenAccept(_ -> {});
   }
 

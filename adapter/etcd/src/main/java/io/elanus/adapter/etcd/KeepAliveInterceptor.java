@@ -92,6 +92,10 @@ final class KeepAliveInterceptor implements ClientInterceptor {
       return true;
     }
 
+    synchronized void end() {
+      call.halfClose();
+    }
+
     @Override
     public void onMessage(R response) {
       ClientCall.Listener<R> caller = Objects.requireNonNull(waiting.getAndSet(null));
@@ -111,6 +115,10 @@ final class KeepAliveInterceptor implements ClientInterceptor {
       }
       ClientCall.Listener<R> caller = waiting.getAndSet(null);
       if (caller != null) {
+        // A stream keeps the token with which it was opened, so the others may be rejected too.
+        for (OpenStream<?, ?> other = idle.poll(); other != null; other = idle.poll()) {
+          other.end();
+        }
         caller.onClose(status, trailers);
       }
     }
