@@ -40,6 +40,9 @@ import software.amazon.awssdk.services.s3.model.S3Object;
 /// A bucket of S3 or of a compatible service that supports conditional writes. The AWS SDK repeats
 /// failed requests.
 ///
+/// Uploads have a `Content-MD5`, because a bucket with an Object Lock retention requires a
+/// checksum, and not every service knows the SDK's newer kinds.
+///
 /// Thread-safe.
 public final class S3Bucket implements Bucket {
   private static final int FORBIDDEN = 403;
@@ -50,9 +53,13 @@ public final class S3Bucket implements Bucket {
   private static final Set<String> WRONG_CREDENTIALS =
       Set.of("InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidToken", "ExpiredToken");
 
-  /// Also applies to throttling, for which the SDK's own delays would outlast a read.
   private static final BackoffStrategy BACKOFF =
       BackoffStrategy.exponentialDelay(Duration.ofMillis(100), Duration.ofSeconds(1));
+
+  /// The SDK's own delays would outlast a read. These add up to more than the second that some
+  /// services, such as Cloudflare R2, demand between two writes of a name.
+  private static final BackoffStrategy THROTTLING_BACKOFF =
+      BackoffStrategy.exponentialDelayHalfJitter(Duration.ofMillis(160), Duration.ofSeconds(1));
 
   private final BucketConfig config;
   private final ImpatientHttpClient http;
@@ -83,7 +90,7 @@ public final class S3Bucket implements Bucket {
                     AwsRetryStrategy.standardRetryStrategy().toBuilder()
                         .maxAttempts(MAX_ATTEMPTS)
                         .backoffStrategy(BACKOFF)
-                        .throttlingBackoffStrategy(BACKOFF)
+                        .throttlingBackoffStrategy(THROTTLING_BACKOFF)
                         // Its quota is smaller than one burst of parallel fetches.
                         .circuitBreakerEnabled(false)
                         .retryOnException(S3Bucket::isTransientConflict)
@@ -183,7 +190,10 @@ public final class S3Bucket implements Bucket {
   @Override
   public void put(String name, ByteBuffer content) {
     try {
-      client.putObject(request -> request.bucket(config.bucket()).key(name), bodyOf(content));
+      client.putObject(
+          request ->
+              request.bucket(config.bucket()).key(name).contentMD5(S3FileUploader.md5(content)),
+          bodyOf(content));
     } catch (SdkException e) {
       throw failure(e);
     }
@@ -225,6 +235,7 @@ public final class S3Bucket implements Bucket {
                 request
                     .bucket(config.bucket())
                     .key(name)
+                    .contentMD5(S3FileUploader.md5(content))
                     .ifNoneMatch("*")
                     .overrideConfiguration(call -> call.putHeader("Connection", "close")),
             RequestBody.fromRemainingByteBuffer(content.duplicate()));

@@ -5,7 +5,10 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -13,6 +16,7 @@ import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.utils.Md5Utils;
 
 /// Uploads a local file with a single PutObject request or, if it is large, as a multipart upload.
 ///
@@ -36,7 +40,9 @@ final class S3FileUploader {
   void upload(String key, Path file) throws IOException {
     long size = Files.size(file);
     if (size <= PART_BYTES) {
-      client.putObject(request -> request.bucket(bucket).key(key), RequestBody.fromFile(file));
+      String md5 = Md5Utils.md5AsBase64(file.toFile());
+      client.putObject(
+          request -> request.bucket(bucket).key(key).contentMD5(md5), RequestBody.fromFile(file));
     } else {
       uploadParts(key, file, size);
     }
@@ -55,7 +61,12 @@ final class S3FileUploader {
             client
                 .uploadPart(
                     request ->
-                        request.bucket(bucket).key(key).uploadId(uploadId).partNumber(number),
+                        request
+                            .bucket(bucket)
+                            .key(key)
+                            .uploadId(uploadId)
+                            .partNumber(number)
+                            .contentMD5(md5(part)),
                     RequestBody.fromRemainingByteBuffer(part))
                 .eTag();
         parts.add(CompletedPart.builder().partNumber(number).eTag(tag).build());
@@ -69,6 +80,17 @@ final class S3FileUploader {
     } catch (SdkException | IOException e) {
       abort(key, uploadId);
       throw e;
+    }
+  }
+
+  /// Returns the `Content-MD5` of the remaining bytes of `content`, whose position is unchanged.
+  static String md5(ByteBuffer content) {
+    try {
+      MessageDigest digest = MessageDigest.getInstance("MD5");
+      digest.update(content.duplicate());
+      return Base64.getEncoder().encodeToString(digest.digest());
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("the JVM does not support MD5", e);
     }
   }
 
