@@ -59,6 +59,13 @@ public final class LinkMonitor implements Connector, AutoCloseable {
   /// Bridges the time between the end of an evicted peer's session and its report.
   private static final int MAX_ABSENT_ROUNDS = 10;
 
+  /// Some services allow one write per second to a name. A process therefore takes turns among
+  /// several, and shares them only with those whose id differs by a multiple of [#PROBE_OWNERS].
+  /// Names are reused, so that the objects need not be deleted.
+  private static final int PROBE_NAMES = 4;
+
+  private static final int PROBE_OWNERS = 256;
+
   /// A link, with the last round in which this process could call the peer.
   private record Peer(Member member, String subject, Link link, long round) {}
 
@@ -75,6 +82,10 @@ public final class LinkMonitor implements Connector, AutoCloseable {
   private LongSupplier objectFailures = () -> 0;
   private long seenObjectFailures;
   private long round;
+  private long transfers;
+
+  /// The id of this process, which a round sets before it probes.
+  private long ownId;
 
   /// Whether a proxy stays ready without the WAL. If only this process lacks it, it withdraws.
   private boolean readsOutlastWal;
@@ -101,16 +112,19 @@ public final class LinkMonitor implements Connector, AutoCloseable {
     stores.put(
         "the object store",
         new Link(clock, () -> CompletableFuture.runAsync(objects::probe, pool)));
-    Runnable transfer = () -> transfer(objects, writes);
-    stores.put(
-        OBJECT_DATA,
-        new Link(clock, () -> CompletableFuture.runAsync(transfer, pool), /* isTimed= */ false));
+    Supplier<CompletableFuture<?>> transfer =
+        () -> {
+          String key =
+              ObjectKeys.PROBE + "-" + (ownId % PROBE_OWNERS) + "." + (transfers++ % PROBE_NAMES);
+          return CompletableFuture.runAsync(() -> transfer(objects, writes, key), pool);
+        };
+    stores.put(OBJECT_DATA, new Link(clock, transfer, /* isTimed= */ false));
     objectFailures = objects::failedRequests;
   }
 
-  private static void transfer(ObjectStore objects, boolean writes) {
+  private static void transfer(ObjectStore objects, boolean writes, String key) {
     if (writes) {
-      objects.put(ObjectKeys.PROBE, new byte[0]);
+      objects.put(key, new byte[0]);
     }
     try {
       objects.get(ObjectKeys.IDENTITY);
@@ -168,6 +182,7 @@ public final class LinkMonitor implements Connector, AutoCloseable {
   /// @param disputed the subjects that are reported even if they work
   Map<String, State> check(Member self, List<Member> called, Set<String> disputed) {
     round++;
+    ownId = self.node().value();
     Map<String, State> states = new TreeMap<>();
     for (Member member : called) {
       Peer known = peers.get(member.node());

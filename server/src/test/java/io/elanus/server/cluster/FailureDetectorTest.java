@@ -67,8 +67,13 @@ final class FailureDetectorTest {
   private final Node queryA = new Node("query-a", Role.QUERY_NODE);
   private final Node queryB = new Node("query-b", Role.QUERY_NODE);
 
+  /// When each key was last written, and the writes that followed within a second.
+  private final Map<String, Long> writtenNanos = new HashMap<>();
+
+  private final List<String> throttled = new ArrayList<>();
+
   /// An empty remote store that answers requests for sizes, but may reject all transfers.
-  private static final class Bucket implements ObjectStore {
+  private final class Bucket implements ObjectStore {
     private final ObjectStore empty = new MemoryObjectStore();
     boolean rejectsReads;
     boolean rejectsWrites;
@@ -91,6 +96,11 @@ final class FailureDetectorTest {
     @Override
     public void put(String key, ByteBuffer content) {
       transfer(rejectsWrites);
+      long now = threads.clock().nanoTime();
+      Long before = writtenNanos.put(key, now);
+      if (before != null && now - before < Duration.ofSeconds(1).toNanos()) {
+        throttled.add(key);
+      }
     }
 
     @Override
@@ -537,5 +547,18 @@ final class FailureDetectorTest {
 
     assertThat(timeUntil(() -> !old.isAlive())).isBetween(TTL, TTL.plusSeconds(15));
     assertThat(withdrawals()).isZero();
+  }
+
+  /// Google Cloud Storage and Cloudflare R2 allow one write per second to a name.
+  @Test
+  void probesOfTheObjectStoreDoNotThrottleEachOther() {
+    streamA.bucket.rejectsWrites = true;
+    assertThatThrownBy(() -> streamA.bucket.put("a", new byte[1])).isInstanceOf(DbException.class);
+
+    threads.advance(LONG);
+
+    assertThat(streamB.bucket.transfers).isGreaterThan(8);
+    assertThat(throttled).isEmpty();
+    assertThat(writtenNanos).hasSizeLessThanOrEqualTo(4 * nodes.size());
   }
 }

@@ -25,7 +25,7 @@ public final class ObjectKeys {
   /// The directory for the uploads of `elanus restore --collection`.
   public static final String STAGING = ".staging";
 
-  /// The empty object that a process writes to find out whether the store accepts its writes.
+  /// The prefix of the objects that a process writes to find out whether the store accepts writes.
   public static final String PROBE = ".probe";
 
   /// The directory of a WAL in the object store.
