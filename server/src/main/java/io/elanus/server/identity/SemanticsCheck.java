@@ -43,8 +43,15 @@ public final class SemanticsCheck {
     if (!objects.exists(key)) {
       return "finds an object as soon as it is stored";
     }
-    if (objects.list(key).stream().noneMatch(object -> object.key().equals(key))) {
-      return "lists an object as soon as it is stored";
+    try {
+      if (objects.list(key).stream().noneMatch(object -> object.key().equals(key))) {
+        return "lists an object as soon as it is stored";
+      }
+    } catch (DbException e) {
+      // Opening the store has listed a prefix that ends in a slash.
+      return "lists objects by any prefix, which the directory buckets of S3 Express do not ("
+          + rejectionOf(e)
+          + ")";
     }
     byte[] replacement = {2};
     objects.put(key, replacement);
@@ -57,10 +64,15 @@ public final class SemanticsCheck {
           : null;
     } catch (DbException e) {
       // The same upload has just succeeded without the condition.
-      if (e.getCause() instanceof BucketException cause && cause.reason() == Reason.REJECTED) {
-        return "supports conditional uploads (" + e.getMessage() + ")";
-      }
-      throw e;
+      return "supports conditional uploads (" + rejectionOf(e) + ")";
     }
+  }
+
+  /// Returns the message of `e` if the service has rejected the request, and otherwise throws `e`.
+  private static String rejectionOf(DbException e) {
+    if (e.getCause() instanceof BucketException cause && cause.reason() == Reason.REJECTED) {
+      return String.valueOf(e.getMessage());
+    }
+    throw e;
   }
 }

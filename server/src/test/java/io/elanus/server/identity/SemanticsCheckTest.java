@@ -54,6 +54,15 @@ class SemanticsCheckTest {
     check("putIfAbsent", () -> failWith(503));
   }
 
+  /// The directory buckets of S3 Express One Zone reject a prefix that does not end in a slash.
+  @Test
+  void tellsARejectedPrefixFromAnOutage() {
+    assertThatThrownBy(() -> check("list", () -> failWith(400)))
+        .hasMessageContainingAll("lists objects by any prefix", "directory buckets");
+    assertThat(store.list("")).isEmpty();
+    check("list", () -> failWith(503));
+  }
+
   private static Object failWith(int status) {
     throw DbException.withMessageSuffix(ErrorCode.IO_FAILED, "storing")
         .causedBy(new BucketException(Reason.of(status), "failed", /* cause= */ null));
