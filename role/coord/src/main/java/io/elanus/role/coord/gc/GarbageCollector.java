@@ -195,12 +195,20 @@ public final class GarbageCollector {
     return dropping.contains(collection);
   }
 
-  /// Deletes the object at `path` and all objects under it after the drop tolerance.
+  /// Deletes the segment or the single file at `path` after the drop tolerance.
   public void discard(String path) {
     if (!path.isEmpty()) { // An index that needs no file has an empty path.
-      loop.schedule(
-          config.dropTolerance(),
-          () -> delete(List.of(ObjectPaths.asDirectory(path)), List.of(path), () -> {}));
+      loop.schedule(config.dropTolerance(), () -> deletePath(path));
+    }
+  }
+
+  /// Deletes a delta log, an index file or a directory. With a hierarchical namespace, Azure may
+  /// refuse to list a file as a directory.
+  private void deletePath(String path) {
+    if (path.startsWith(ObjectPaths.DELTAS) || path.startsWith(ObjectPaths.INDEXES)) {
+      delete(List.of(), List.of(path), () -> {});
+    } else {
+      delete(List.of(ObjectPaths.asDirectory(path)), List.of(path), () -> {});
     }
   }
 
@@ -571,7 +579,7 @@ public final class GarbageCollector {
         removedOrphans.pollFirst();
       }
       removedOrphans.add(directory);
-      delete(List.of(directory), List.of(directory.substring(0, directory.length() - 1)), () -> {});
+      deletePath(directory.substring(0, directory.length() - 1));
     }
   }
 

@@ -20,6 +20,7 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.object.ObjectStat;
+import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.context.MetadataGuard;
 import io.elanus.role.coord.fixture.DataCoordFixture;
 import io.elanus.wire.meta.CollectionMeta;
@@ -33,7 +34,9 @@ import io.elanus.wire.service.DataCoordService.FlushResponse;
 import io.elanus.wire.service.DataCoordService.IndexStatus;
 import io.elanus.wire.service.DataCoordService.ListIndexes;
 import io.elanus.wire.service.StreamingService.UnflushedSegment;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -455,6 +458,32 @@ class DataCoordTest {
 
     assertThat(fixture.objects.list("segments/2/")).isEmpty();
     assertThat(fixture.metrics.get("elanus_gc_held_orphans").gauge().value()).isZero();
+  }
+
+  /// With a hierarchical namespace, Azure fails a listing whose prefix leads through a file.
+  @Test
+  void discardsAFileWithoutListingIt() {
+    List<String> files = List.of("deltas/2/v0/1", "indexes/2/7/3-4");
+    List<Object> listed = new ArrayList<>();
+    fixture.coordinatorObjects =
+        (ObjectStore)
+            Proxy.newProxyInstance(
+                ObjectStore.class.getClassLoader(),
+                new Class<?>[] {ObjectStore.class},
+                (_, method, arguments) -> {
+                  if (method.getName().equals("list")) {
+                    listed.add(arguments[0]);
+                  }
+                  return method.invoke(fixture.objects, arguments);
+                });
+    fixture.restart();
+    files.forEach(file -> fixture.objects.put(file, new byte[1]));
+
+    files.forEach(fixture.dataCoord::discard);
+    fixture.threads.advance(Duration.ofHours(4));
+
+    assertThat(files).noneMatch(fixture.objects::exists);
+    assertThat(listed).doesNotContain(files.get(0) + "/", files.get(1) + "/");
   }
 
   @Test
