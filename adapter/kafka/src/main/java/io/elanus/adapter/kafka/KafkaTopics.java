@@ -22,6 +22,7 @@ import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
@@ -176,6 +177,11 @@ final class KafkaTopics {
       } catch (ExecutionException e) {
         if (e.getCause() instanceof TopicExistsException) {
           return;
+        }
+        String reason = String.valueOf(e.getMessage());
+        if (reason.contains(TopicConfig.MAX_MESSAGE_BYTES_CONFIG)) {
+          throw new KafkaException(
+              reason + "; lower elanus.kafka.maxRecordMb to the service's limit", e);
         }
         boolean tooFewBrokers = e.getCause() instanceof InvalidReplicationFactorException;
         if (!automatic || !tooFewBrokers || replicas == 1) {

@@ -6,13 +6,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.CreateTopicsResult;
+import org.apache.kafka.common.errors.PolicyViolationException;
+import org.apache.kafka.common.internals.KafkaFutureImpl;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -81,5 +86,27 @@ class KafkaSettingsTest {
     assertThat(KafkaTopics.weakness(3, topic(1, /* unclean= */ false))).isNotNull();
     assertThat(KafkaTopics.weakness(2, topic(2, /* unclean= */ false))).isNotNull();
     assertThat(KafkaTopics.weakness(3, topic(2, /* unclean= */ true))).contains("unclean");
+  }
+
+  /// Confluent Cloud refuses a topic whose `max.message.bytes` is above its limit.
+  @Test
+  void namesTheSettingIfTheServiceRefusesTheRecordSize() {
+    Admin admin =
+        (Admin)
+            Proxy.newProxyInstance(
+                Admin.class.getClassLoader(),
+                new Class<?>[] {Admin.class},
+                (_, _, _) -> refusal("Config property 'max.message.bytes' exceeded max limit"));
+    KafkaTopics topics =
+        new KafkaTopics(admin, ConfigBinder.bind(KafkaConfig.class, Settings.of(Map.of())));
+
+    assertThatThrownBy(() -> topics.create("dml_0", Map.of("max.message.bytes", "109051904")))
+        .hasMessageContainingAll("exceeded max limit", "elanus.kafka.maxRecordMb");
+  }
+
+  private static CreateTopicsResult refusal(String reason) {
+    var failed = new KafkaFutureImpl<CreateTopicsResult.TopicMetadataAndConfig>();
+    failed.completeExceptionally(new PolicyViolationException(reason));
+    return new CreateTopicsResult(Map.of("dml_0", failed)) {};
   }
 }
