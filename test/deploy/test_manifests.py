@@ -1,12 +1,13 @@
 """Renders the Helm chart and the Compose file, and gives what each container would get to `elanus check`.
 
-Requires helm, docker-compose, pytest and PyYAML, but neither Docker nor Kubernetes. $ELANUS names the launcher.
+Requires helm, docker-compose, jq, pytest and PyYAML, but neither Docker nor Kubernetes. $ELANUS names the launcher.
 """
 import json
 import os
 import re
 import shutil
 import subprocess
+from pathlib import Path
 
 import pytest
 import yaml
@@ -198,6 +199,30 @@ def test_azure_workload_identity(tmp_path):
 
     assert pod["metadata"]["labels"]["azure.workload.identity/use"] == "true"
     check_pod(pod, objects, objects["Secret"][0]["stringData"], tmp_path)
+
+
+def test_recovery_pod_of_the_guide_keeps_the_identity_and_gets_no_clients(tmp_path: Path) -> None:
+    objects = render(STORES | SECRETS | {"profile": "nodes", "config.minio.cloudProvider": "azure", "config.minio.useIAM": "true",
+                                         "config.minio.accessKeyID": "account"})
+    [program] = re.findall(r"\| jq '([^']+)'", (ROOT / "docs/guides/containers.md").read_text())
+    (tmp_path / "deployment.json").write_text(json.dumps(objects["Deployment"][0]))
+    labels = json.loads(run("jq", program, tmp_path / "deployment.json"))["metadata"].get("labels", {})
+
+    assert labels.get("azure.workload.identity/use") == "true"
+    assert not objects["Service"][0]["spec"]["selector"].items() <= labels.items()
+
+
+@pytest.mark.parametrize("values, max_bytes, requests", [
+    ({}, 10 << 30, {"querynode": "12288Mi", "datanode": "12288Mi"}),
+    ({"profile": "nodes", "config.elanus.cache.maxBytes": 100 << 30}, 100 << 30, {"node": "104448Mi"}),
+    ({"roles.querynode.resources.requests.ephemeral-storage": "50Gi", "roles.datanode.resources.limits.ephemeral-storage": "11Gi"},
+     10 << 30, {"querynode": "50Gi"})])
+def test_pods_request_the_space_of_their_limited_cache(values: dict[str, object], max_bytes: int, requests: dict[str, str]) -> None:
+    objects = render(STORES | SECRETS | values)
+    found = {role: pod["spec"]["containers"][0]["resources"]["requests"].get("ephemeral-storage") for role, pod in pods(objects).items()}
+
+    assert {role: amount for role, amount in found.items() if amount} == requests
+    assert int(yaml.safe_load(objects["ConfigMap"][0]["data"]["elanus.yaml"])["elanus"]["cache"]["maxBytes"]) == max_bytes
 
 
 def test_google_service_account_key(tmp_path):

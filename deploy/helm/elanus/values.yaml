@@ -28,6 +28,11 @@ config:
   common:
     security:
       authorizationEnabled: true
+  elanus:
+    cache:
+      # The block cache of each QueryNode and DataNode, 10 GiB. Raise it with the data that they read.
+      # Their pods request that much ephemeral storage plus 2 GiB, unless their resources name an amount.
+      maxBytes: "10737418240"
 
 secrets:
   # A Secret with the keys cluster-secret, root-password, s3-access-key and s3-secret-key, instead of the values below.

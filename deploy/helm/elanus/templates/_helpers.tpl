@@ -100,3 +100,17 @@ podAntiAffinity:
       podAffinityTerm: {{ toJson $term }}
 {{- end }}
 {{- end -}}
+
+{{/*
+The resources of a role's container, as YAML. Takes a dict with root, role and the role's values. A kubelet that is short of disk space first
+evicts the pods that exceed their request, so that covers the block cache, and 2 GiB for temporary files and logs.
+*/}}
+{{- define "elanus.resources" -}}
+{{- $resources := deepCopy (.values.resources | default dict) -}}
+{{- $cache := dig "elanus" "cache" "maxBytes" 0 .root.Values.config | int64 -}}
+{{- $isNamed := or (dig "requests" "ephemeral-storage" "" $resources) (dig "limits" "ephemeral-storage" "" $resources) -}}
+{{- if and $cache (has .role (list "querynode" "datanode" "node")) (not $isNamed) -}}
+{{- $resources = merge $resources (dict "requests" (dict "ephemeral-storage" (printf "%dMi" (add (div $cache 1048576) 2048)))) -}}
+{{- end -}}
+{{- toYaml $resources -}}
+{{- end -}}

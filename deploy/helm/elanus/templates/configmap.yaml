@@ -11,6 +11,8 @@
 {{- $config = mergeOverwrite (include "elanus.locations" . | fromYaml) $config -}}
 {{- else -}}
 {{- $config = omit $config "etcd" "kafka" "minio" -}}
+{{- $_ := set $config "elanus" (omit ($config.elanus | default dict) "cache") -}}
+{{- if not $config.elanus }}{{ $config = omit $config "elanus" }}{{ end -}}
 {{- end -}}
 apiVersion: v1
 kind: ConfigMap

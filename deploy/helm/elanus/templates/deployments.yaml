@@ -80,7 +80,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 2
-          resources: {{- toYaml $values.resources | nindent 12 }}
+          resources: {{- include "elanus.resources" (dict "root" $ "role" $role "values" $values) | nindent 12 }}
           securityContext: {{- toYaml $.Values.securityContext | nindent 12 }}
           volumeMounts:
             - {name: config, mountPath: /etc/elanus, readOnly: true}
