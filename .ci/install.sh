@@ -26,6 +26,7 @@ install_debian_packages() {
   compgen -G "/usr/lib/*/faketime/libfaketimeMT.so.1" >/dev/null || packages+=(libfaketime)
   [ -n "${JAVA_17_HOME:-}" ] || compgen -G "/usr/lib/jvm/*17*/bin/javac" >/dev/null || packages+=(openjdk-17-jdk-headless)
   command -v mvn >/dev/null || packages+=(maven) # For the projects that are built as their users would, without ./mvnw.
+  command -v jq >/dev/null || packages+=(jq)
   command -v promtool >/dev/null || packages+=(prometheus)
   command -v chromium >/dev/null || packages+=(chromium)
   if [ ${#packages[@]} != 0 ]; then
