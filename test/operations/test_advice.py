@@ -228,7 +228,7 @@ def test_a_file_in_the_place_of_another_is_damage(tmp_path, kind):
         first, second = sorted(server.data.glob(f"objects/{kind}/*/*/*"))
         shutil.copytree(second, first, dirs_exist_ok=True) if first.is_dir() else shutil.copy(second, first)
         assert first.name in offline("verify", "--data", server.data, status=1)
-        server.start()
+        restart(server)
         wait_for("the failed load", lambda: "file failed verification" in server.output())
         assert "run 'elanus verify'" in server.run("backup", "--to", tmp_path / "other", status=1).stderr
 

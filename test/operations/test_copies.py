@@ -252,6 +252,7 @@ def test_unfinished_jobs_do_not_prevent_the_backup_of_other_rows(tmp_path):
             east.run(*nightly, status=1)
             assert len(list((tmp_path / "nightly/backup-manifests").iterdir())) == 2
 
+        wait_for("the last change on the secondary", lambda: west.rest("aliases/list") == ["current"])
         west.run("backup", "--to", tmp_path / "remote", status=1)
         assert f"omits default.{replaced}" in target.run("restore", "--from", tmp_path / "remote", status=1).stderr
         assert (target.rest("collections/list"), target.rest("aliases/list")) == ([name], [])

@@ -81,6 +81,7 @@ def test_secondaries_are_upgraded_first_and_follow_an_undrop(tmp_path):
         for keys in [1, 2], [3]:
             create(primary, "notes", keys)
             primary.rest("collections/drop", collectionName="notes")
+        await_replication(primary, secondary)
         primary.run("replication", "resync", "--target", "west", "--yes")
         first, second = primary.rest("collections/list_dropped")
         primary.rest("collections/undrop", collectionID=first["collectionID"])

@@ -1,4 +1,4 @@
-"""Runs client commands in a JVM that stays, because starting one costs several times as much as most commands.
+"""Runs the most frequent client commands in a JVM that stays, because starting one costs several times as much as most commands.
 
 A long run starts a process for each command, as users do. So does any command that depends on its process: one with another
 environment or working directory, one that runs beside another, and one that a test starts itself in order to signal it.
@@ -56,16 +56,19 @@ class CommandHost:
             return subprocess.CompletedProcess(command, status[0], out.read(), err.read())
 
 
-# Only the commands for backups have the clients of object stores, and the others must work without them.
-_BACKUP_HOST, _OTHER_HOST = CommandHost("backup"), CommandHost("import")
+# Only the commands for backups have the clients of object stores, and the others must work without them. The commands that
+# observe a server's background work, such as `replication` and `verify`, keep the timing that they have for users.
+_HOSTS = (dict.fromkeys(["backup", "restore"], CommandHost("backup"))
+          | dict.fromkeys(["import", "export", "migrate", "search", "query", "collections", "load", "drop", "undrop"],
+                          CommandHost("import")))
 
 
 def run_command(command: Sequence[str], environment: Mapping[str, str], seconds: float) -> subprocess.CompletedProcess[str]:
     """Runs a client command to its end, and captures its output as text."""
-    host = _BACKUP_HOST if command[1] in ("backup", "restore") else _OTHER_HOST
-    is_alike = command[0] == ELANUS and _inherited(environment) == host.environment and os.getcwd() == _DIRECTORY
+    host = _HOSTS.get(command[1])
     # The launcher splits $JAVA_OPTS at spaces.
-    if LONG or not is_alike or " " in SOURCE or not host.lock.acquire(blocking=False):
+    if (LONG or not host or command[0] != ELANUS or _inherited(environment) != host.environment or os.getcwd() != _DIRECTORY
+            or " " in SOURCE or not host.lock.acquire(blocking=False)):
         return subprocess.run(command, capture_output=True, text=True, env=environment, timeout=seconds)
     try:
         return host.run(command, environment["ELANUS_TOKEN"], seconds)
