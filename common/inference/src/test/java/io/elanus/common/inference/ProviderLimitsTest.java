@@ -129,7 +129,7 @@ class ProviderLimitsTest {
   private void runUntil(BooleanSupplier condition) {
     while (!condition.getAsBoolean() && !Thread.currentThread().isInterrupted()) {
       threads.advance(Duration.ZERO);
-      Thread.yield();
+      Thread.onSpinWait();
     }
   }
 
