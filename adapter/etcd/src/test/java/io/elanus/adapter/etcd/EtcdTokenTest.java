@@ -41,6 +41,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -218,8 +219,10 @@ class EtcdTokenTest {
           Status.INVALID_ARGUMENT.withDescription("etcdserver: revision of auth store is old");
     }
     concurrentRenewals = 3;
-    CompletableFuture.allOf(store.keepAlive(LEASE), store.keepAlive(LEASE), store.keepAlive(LEASE))
-        .join();
+    Stream.generate(() -> store.keepAlive(LEASE))
+        .limit(concurrentRenewals)
+        .toList()
+        .forEach(CompletableFuture::join);
     concurrentRenewals = 1;
 
     for (int expiry = 0; expiry < 3; expiry++) {
