@@ -585,7 +585,7 @@ def expect_no_download_without_the_admin_role(page, server):
         rest.call(server.uri, "models/cancel_install", {"modelName": "a/b"}, {"Authorization": "Bearer ann:secret"}, 60)
 
 
-@pytest.mark.parametrize("token", ["", "root:Milvus"], ids=["open", "authenticated"])
+@pytest.mark.parametrize("token", [pytest.param("", marks=pytest.mark.long), "root:Milvus"], ids=["open", "authenticated"])
 def test_own_questions_and_own_rows_are_searched_by_meaning(page, tmp_path, token):
     port, titles = free_port(), page.locator(".hits .title")
     environment = os.environ | {"XDG_CACHE_HOME": str(tmp_path / "cache")}
