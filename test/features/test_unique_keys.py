@@ -38,11 +38,6 @@ def server(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFact
         yield running
 
 
-# For the tests that take a minute in a cluster, where nothing can run beside them.
-cluster_only_if_long = pytest.mark.parametrize(
-    "server", ["standalone", pytest.param("cluster", marks=[pytest.mark.deadline, pytest.mark.long])], indirect=True)
-
-
 class Collection:
     """Has two shards, the partition `other` unless `n` is its partition key, and a number `n` for each key."""
 
@@ -229,7 +224,8 @@ def test_the_insert_privilege_imports_an_expired_key(server: Server, folder: Pat
     collection.finish(collection.as_writer("jobs/import/create", files=collection.files([(1, 1)])))
 
 
-@cluster_only_if_long
+# In a cluster, this takes two minutes, during which no other test can run.
+@pytest.mark.parametrize("server", ["standalone", pytest.param("cluster", marks=[pytest.mark.deadline, pytest.mark.long])], indirect=True)
 def test_concurrent_writes_jobs_and_kills_leave_the_last_row_of_each_key(server: Server, folder: Path) -> None:
     """Each thread has its own keys, and waits for its jobs, which commit in their order, only before it inserts or upserts."""
     def write(thread: int, generator: random.Random) -> None:
@@ -272,7 +268,6 @@ def test_a_secondary_replaces_the_same_rows(folder: Path, tmp_path: Path) -> Non
         assert collection.stored() == collection.stored(secondary) == {1: 1, 2: 2, 3: 0, 4: 2}
 
 
-@cluster_only_if_long
 def test_dropping_a_field_fails_no_unrelated_update_or_read(server: Server) -> None:
     def update(key: int) -> int:
         with contextlib.closing(MilvusClient(server.uri, token=server.token, dedicated=True)) as client:
