@@ -36,7 +36,8 @@ final class MemberNameNormalizer {
   private static final String NESTED =
       "dbName fields structFields functions enableDynamicField dataType elementDataType isPrimary"
           + " isPartitionKey isClusteringKey elementTypeParams typeParams nullable defaultValue type"
-          + " inputFieldNames outputFieldNames indexType strategy op primaryField vectorField vector";
+          + " inputFieldNames outputFieldNames indexType strategy op primaryField vectorField vector"
+          + " rlsPrincipal skipRls";
 
   private final Set<String> known = new HashSet<>(List.of(NESTED.split(" ")));
   private final Map<String, String> byLowerCase = new HashMap<>();

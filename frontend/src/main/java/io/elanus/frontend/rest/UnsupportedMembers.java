@@ -1,5 +1,6 @@
 package io.elanus.frontend.rest;
 
+import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.role.proxy.validation.UnknownOptions;
 import io.elanus.role.proxy.validation.UnsupportedFeature;
 import io.elanus.wire.meta.OptionKeys;
@@ -25,7 +26,7 @@ final class UnsupportedMembers {
           "enablenamespace",
           UnsupportedFeature.NAMESPACES,
           "rlsprincipal",
-          UnsupportedFeature.ROW_LEVEL_SECURITY,
+          UnsupportedFeature.NESTED_PRINCIPAL,
           "writecondition",
           UnsupportedFeature.CONDITIONAL_UPSERT,
           "functionchains",
@@ -52,22 +53,28 @@ final class UnsupportedMembers {
   private UnsupportedMembers() {}
 
   /// Checks a body whose member names have been normalized, and throws PARAMETER_INVALID.
-  static void check(JsonNode node) {
+  static void check(JsonNode body) {
+    check(body, /* isNested= */ false);
+  }
+
+  private static void check(JsonNode node, boolean isNested) {
     if (node.isArray()) {
-      node.forEach(UnsupportedMembers::check);
+      node.forEach(element -> check(element, /* isNested= */ true));
       return;
     }
     for (Map.Entry<String, JsonNode> member : node.properties()) {
       String name = member.getKey();
       UnsupportedFeature feature = FEATURES.get(name.replace("_", "").toLowerCase(Locale.ROOT));
-      if (feature != null && isSet(member.getValue())) {
+      if (feature != null
+          && isSet(member.getValue())
+          && (isNested || !name.equals(RestCall.PRINCIPAL))) {
         throw feature.rejection(name);
       }
       if (OptionKeys.isOwnKey(name) && isSet(member.getValue())) {
         throw new UnknownOptions.Unknown(OptionKeys.Place.OTHER, name, "").rejection();
       }
       if (CONTAINERS.contains(name)) {
-        check(member.getValue());
+        check(member.getValue(), /* isNested= */ true);
       }
     }
   }

@@ -334,21 +334,35 @@ class RequestOptionsIT {
   }
 
   @Test
-  void rejectsFieldsOfLaterVersions() {
+  void readsThePrincipalOfEveryRequestOnRows() {
     InsertRequest insert = request(InsertRequest.class, "");
     UpsertRequest upsert = request(UpsertRequest.class, "");
     DeleteRequest delete = request(DeleteRequest.class, "expr: 'id > 0'");
     HybridSearchRequest hybrid = request(HybridSearchRequest.class, "");
     for (Status status :
         List.of(
-            grpc.insert(newer(insert, 10, "ann")).getStatus(),
-            grpc.upsert(newer(upsert, 12, "ann")).getStatus(),
-            grpc.delete(newer(delete, 10, "ann")).getStatus(),
-            grpc.search(newer(request(SearchRequest.class, ""), 25, "ann")).getStatus(),
-            grpc.hybridSearch(newer(hybrid, 16, "ann")).getStatus(),
-            grpc.query(newer(request(QueryRequest.class, ""), 15, "ann")).getStatus())) {
-      assertRejected(status, "row-level security");
+            grpc.insert(newer(insert, 10, " ")).getStatus(),
+            grpc.upsert(newer(upsert, 12, " ")).getStatus(),
+            grpc.delete(newer(delete, 10, " ")).getStatus(),
+            grpc.search(newer(request(SearchRequest.class, ""), 25, " ")).getStatus(),
+            grpc.hybridSearch(newer(hybrid, 16, " ")).getStatus(),
+            grpc.query(newer(request(QueryRequest.class, ""), 15, " ")).getStatus())) {
+      assertRejected(status, "principal must not be blank");
     }
+    SearchRequest sub = newer(request(SearchRequest.class, ""), 25, "bob");
+    assertRejected(
+        grpc.hybridSearch(newer(hybrid.toBuilder().addRequests(sub).build(), 16, "ann"))
+            .getStatus(),
+        "must be set on the hybrid search");
+    createWithRows();
+    ok("entities/query", "'filter':'id > 0','rlsPrincipal':'ann','skipRls':true");
+  }
+
+  @Test
+  void rejectsFieldsOfLaterVersions() {
+    UpsertRequest upsert = request(UpsertRequest.class, "");
+    DeleteRequest delete = request(DeleteRequest.class, "expr: 'id > 0'");
+    HybridSearchRequest hybrid = request(HybridSearchRequest.class, "");
     assertRejected(grpc.delete(newer(delete, 9, "tenant")).getStatus(), "namespaces");
     assertRejected(grpc.upsert(newer(upsert, 14, "x")).getStatus(), "write_condition");
     assertRejected(grpc.hybridSearch(newer(hybrid, 15, "x")).getStatus(), "function chains");

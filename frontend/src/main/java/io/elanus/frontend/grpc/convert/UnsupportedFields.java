@@ -8,8 +8,6 @@ import io.elanus.role.proxy.validation.UnsupportedFeature;
 import io.elanus.wire.proto.milvus.DeleteRequest;
 import io.elanus.wire.proto.milvus.GetCompactionPlansRequest;
 import io.elanus.wire.proto.milvus.HybridSearchRequest;
-import io.elanus.wire.proto.milvus.InsertRequest;
-import io.elanus.wire.proto.milvus.QueryRequest;
 import io.elanus.wire.proto.milvus.SearchRequest;
 import io.elanus.wire.proto.milvus.SubSearchRequest;
 import io.elanus.wire.proto.milvus.UpsertRequest;
@@ -28,24 +26,18 @@ public final class UnsupportedFields {
 
   private static final Map<Class<? extends Message>, List<NewerField>> NEWER_FIELDS =
       Map.of(
-          InsertRequest.class,
-          List.of(principal(10)),
           UpsertRequest.class,
-          List.of(
-              principal(12),
-              new NewerField(14, "write_condition", UnsupportedFeature.CONDITIONAL_UPSERT)),
+          List.of(new NewerField(14, "write_condition", UnsupportedFeature.CONDITIONAL_UPSERT)),
           FieldPartialUpdateOp.class,
           List.of(new NewerField(3, "path", UnsupportedFeature.PATH_UPDATE)),
           DeleteRequest.class,
-          List.of(new NewerField(9, "namespace", UnsupportedFeature.NAMESPACES), principal(10)),
+          List.of(new NewerField(9, "namespace", UnsupportedFeature.NAMESPACES)),
           SearchRequest.class,
-          List.of(functionChains(24), principal(25)),
+          List.of(functionChains(24)),
           SubSearchRequest.class,
           List.of(functionChains(8)),
           HybridSearchRequest.class,
-          List.of(functionChains(15), principal(16)),
-          QueryRequest.class,
-          List.of(principal(15)),
+          List.of(functionChains(15)),
           GetCompactionPlansRequest.class,
           List.of(
               new NewerField(3, "collection_name", UnsupportedFeature.COMPACTION_HISTORY),
@@ -56,10 +48,6 @@ public final class UnsupportedFields {
               new NewerField(12, "external_spec", UnsupportedFeature.EXTERNAL_COLLECTIONS)));
 
   private UnsupportedFields() {}
-
-  private static NewerField principal(int number) {
-    return new NewerField(number, "rls_principal", UnsupportedFeature.ROW_LEVEL_SECURITY);
-  }
 
   private static NewerField functionChains(int number) {
     return new NewerField(number, "function_chains", UnsupportedFeature.FUNCTION_CHAINS);

@@ -1,6 +1,8 @@
 package io.elanus.frontend.grpc.service;
 
+import com.google.protobuf.Message;
 import io.elanus.frontend.grpc.convert.BulkRequest;
+import io.elanus.frontend.grpc.convert.PrincipalFields;
 import io.elanus.frontend.grpc.convert.RequestReader;
 import io.elanus.frontend.grpc.convert.ResponseHeapEstimator;
 import io.elanus.frontend.grpc.convert.ResultWriter;
@@ -38,6 +40,11 @@ final class DataCalls {
     rpcs.unary(MilvusServiceGrpc.getQueryMethod(), this::query);
   }
 
+  private static CallContext withClaim(CallContext context, Message request) {
+    context.caller().setClaim(PrincipalFields.read(request));
+    return context;
+  }
+
   private void insert(BulkRequest<InsertRequest> bulk, StreamObserver<MutationResult> observer) {
     InsertRequest request = bulk.message();
     CallContext context = CallContextInterceptor.current();
@@ -45,7 +52,7 @@ final class DataCalls {
     int rows = request.getNumRows();
     GrpcResponses.respond(
         observer,
-        () -> proxy.insert(context, RequestReader.readInsert(bulk, database)),
+        () -> proxy.insert(withClaim(context, request), RequestReader.readInsert(bulk, database)),
         response -> ResultWriter.toMutationResult(response, rows),
         status -> ResultWriter.toFailedMutation(status, bulk.errorIndexCount(rows)));
   }
@@ -57,7 +64,7 @@ final class DataCalls {
     int rows = request.getNumRows();
     GrpcResponses.respond(
         observer,
-        () -> proxy.upsert(context, RequestReader.readUpsert(bulk, database)),
+        () -> proxy.upsert(withClaim(context, request), RequestReader.readUpsert(bulk, database)),
         response -> ResultWriter.toMutationResult(response, rows),
         status -> ResultWriter.toFailedMutation(status, bulk.errorIndexCount(rows)));
   }
@@ -67,7 +74,8 @@ final class DataCalls {
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(
         observer,
-        () -> proxy.delete(context, RequestReader.readDelete(request, database)),
+        () ->
+            proxy.delete(withClaim(context, request), RequestReader.readDelete(request, database)),
         response -> ResultWriter.toMutationResult(response, /* rows= */ 0),
         status -> ResultWriter.toFailedMutation(status, /* rows= */ 0));
   }
@@ -79,8 +87,10 @@ final class DataCalls {
         observer,
         () ->
             request.getSubReqsCount() > 0
-                ? proxy.hybridSearch(context, RequestReader.readHybridSearch(request, database))
-                : proxy.search(context, RequestReader.readSearch(request, database)),
+                ? proxy.hybridSearch(
+                    withClaim(context, request), RequestReader.readHybridSearch(request, database))
+                : proxy.search(
+                    withClaim(context, request), RequestReader.readSearch(request, database)),
         ResponseHeapEstimator::estimate,
         ResultWriter::toSearchResults,
         status -> SearchResults.newBuilder().setStatus(status).build());
@@ -91,7 +101,9 @@ final class DataCalls {
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(
         observer,
-        () -> proxy.hybridSearch(context, RequestReader.readHybridSearch(request, database)),
+        () ->
+            proxy.hybridSearch(
+                withClaim(context, request), RequestReader.readHybridSearch(request, database)),
         ResponseHeapEstimator::estimate,
         ResultWriter::toSearchResults,
         status -> SearchResults.newBuilder().setStatus(status).build());
@@ -102,7 +114,7 @@ final class DataCalls {
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(
         observer,
-        () -> proxy.query(context, RequestReader.readQuery(request, database)),
+        () -> proxy.query(withClaim(context, request), RequestReader.readQuery(request, database)),
         ResponseHeapEstimator::estimate,
         ResultWriter::toQueryResults,
         status -> QueryResults.newBuilder().setStatus(status).build());

@@ -3,6 +3,7 @@ package io.elanus.frontend.rest.convert;
 import io.elanus.base.trace.Span;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.access.Operation;
+import io.elanus.wire.access.PrincipalClaim;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.service.CallContext;
@@ -24,17 +25,20 @@ import tools.jackson.databind.node.ObjectNode;
 public record RestCall(
     JsonNode body, String database, boolean int64AsNumber, String user, CallContext context) {
 
-  /// Returns a copy whose context carries the user and `operation`.
+  /// The member that stands for `rls_principal`.
+  public static final String PRINCIPAL = "rlsPrincipal";
+
+  /// The member that stands for `skip_rls`.
+  public static final String SKIP_POLICIES = "skipRls";
+
+  /// Returns a copy whose context carries the user, the principal and `operation`.
   public RestCall withOperation(Operation operation) {
     // In a cluster-wide request, `dbName` is an argument, not the client's current database.
     String connected =
         Privileges.isClusterWide(operation.privilege()) ? DatabaseMeta.DEFAULT_NAME : database;
-    return new RestCall(
-        body,
-        database,
-        int64AsNumber,
-        user,
-        context.withCaller(new Caller(user, operation, connected)));
+    Caller caller = new Caller(user, operation, connected);
+    caller.setClaim(new PrincipalClaim(getString(PRINCIPAL, ""), getBoolean(SKIP_POLICIES, false)));
+    return new RestCall(body, database, int64AsNumber, user, context.withCaller(caller));
   }
 
   /// Returns a copy that is traced under `span`.

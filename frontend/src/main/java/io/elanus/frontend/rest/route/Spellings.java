@@ -1,6 +1,7 @@
 package io.elanus.frontend.rest.route;
 
 import io.elanus.base.error.DbException;
+import io.elanus.frontend.rest.convert.RestCall;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -23,7 +24,8 @@ final class Spellings {
   private static final int MAX_LENGTH = 64;
 
   /// The members that no route declares, because all routes or all reads take them.
-  private static final List<String> COMMON = List.of("dbName", "asOf", "explain");
+  private static final List<String> COMMON =
+      List.of("dbName", "asOf", "explain", RestCall.PRINCIPAL, RestCall.SKIP_POLICIES);
 
   private static final Pattern SEPARATORS = Pattern.compile("[-_. ]");
   private static final Pattern SUFFIX = Pattern.compile("(?<=.)(names?|level|s)$");

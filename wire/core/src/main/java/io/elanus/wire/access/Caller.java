@@ -47,6 +47,24 @@ public final class Caller {
     return user;
   }
 
+  /// Returns the end user or tenant for whom the request acts: its `rls_principal`, or else the
+  /// [user][#user]. Clients choose their principals, so the names of different users can coincide.
+  public String principal() {
+    String named = account.claim().principal();
+    return named.isEmpty() ? user : named;
+  }
+
+  /// Returns `rls_principal` and `skip_rls` as the client has sent them.
+  public PrincipalClaim claim() {
+    return account.claim();
+  }
+
+  /// Records the claim of a request, also for the callers that are derived from this one. A
+  /// frontend calls it once it has read the request, before it calls the proxy.
+  public void setClaim(PrincipalClaim claim) {
+    account().setClaim(claim);
+  }
+
   public Operation operation() {
     return operation;
   }

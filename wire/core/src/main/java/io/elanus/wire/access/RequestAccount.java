@@ -12,9 +12,18 @@ public final class RequestAccount {
   private volatile @Nullable CollectionId collection;
   private volatile @Nullable Consumer<Throwable> failureMeter;
   private volatile boolean hasFailedCall;
+  private volatile PrincipalClaim claim = PrincipalClaim.NONE;
   private boolean isCounted;
 
   RequestAccount() {}
+
+  PrincipalClaim claim() {
+    return claim;
+  }
+
+  void setClaim(PrincipalClaim claim) {
+    this.claim = claim;
+  }
 
   /// Records the collection that the request has resolved.
   public void chargeTo(CollectionId id) {

@@ -16,6 +16,8 @@ public enum UnsupportedFeature {
   IDEMPOTENT_WRITES(
       "keys are not derived from the payload; send an idempotency-key, or set elanus.write.idempotentRequestIds"),
   NAMESPACES("namespaces are not supported yet; use a partition key"),
+  NESTED_PRINCIPAL(
+      "pass rls_principal as an argument of the request, or rlsPrincipal at the top level of a REST request"),
   PATH_UPDATE("updating a part of a value is not supported; upsert the whole field"),
   PRESERVED_FIELD_IDS("the server assigns field ids; omit the option and refer to fields by name"),
   RECALL_CALCULATION(

@@ -51,7 +51,7 @@ public final class UnsupportedOptionValidator {
       new TreeMap<>(
           Map.of(
               "namespace", UnsupportedFeature.NAMESPACES,
-              "rls_principal", UnsupportedFeature.ROW_LEVEL_SECURITY));
+              "rls_principal", UnsupportedFeature.NESTED_PRINCIPAL));
 
   /// The values with which clients send a parameter that the application did not set.
   private static final Set<String> UNSET = Set.of("", "0", "false", "null");
