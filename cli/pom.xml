@@ -17,8 +17,6 @@
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-wire-proto</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-common-ingest</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-frontend</artifactId></dependency>
-    <!-- Only for its Parquet reader. -->
-    <dependency><groupId>io.elanus</groupId><artifactId>elanus-role-data</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-util</artifactId></dependency>
     <dependency><groupId>commons-cli</groupId><artifactId>commons-cli</artifactId></dependency>

@@ -48,7 +48,7 @@ cp -r "$home/examples" "$home/test/outside/application" "$home/test/outside/spri
 outside -f "$work/examples/java" compile exec:exec && printed helicopter && printed claustrophobia ||
   fail "the Java example failed"
 
-MODELS=$home/test/testkit/src/main/resources/io/elanus/testkit/models PARQUET=$home/role/data/src/test/resources/parquet/layouts \
+MODELS=$home/test/testkit/src/main/resources/io/elanus/testkit/models PARQUET=$home/common/ingest/src/test/resources/parquet/layouts \
   outside -f "$work/application" test ||
   fail "the tests of the shaded artifacts failed"
 

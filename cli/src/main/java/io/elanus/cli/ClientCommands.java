@@ -22,7 +22,6 @@ import org.apache.commons.cli.ParseException;
 public final class ClientCommands {
   private static final Map<String, Command> COMMANDS =
       Map.ofEntries(
-          Map.entry("import", new ImportCommand()),
           Map.entry("search", new SearchCommand()),
           Map.entry("query", new QueryCommand()),
           Map.entry("collections", new CollectionsCommand()),
@@ -30,7 +29,6 @@ public final class ClientCommands {
           Map.entry("drop", new DropCommand()),
           Map.entry("models", new ModelsCommand()),
           Map.entry("export", new ExportCommand()),
-          Map.entry("migrate", new MigrateCommand()),
           Map.entry("replication", new ReplicationCommand()),
           Map.entry("undrop", new UndropCommand()),
           Map.entry("upgrade", new UpgradeCommand()));
@@ -65,7 +63,7 @@ public final class ClientCommands {
 
   private ClientCommands() {}
 
-  /// Returns the command `name`, if it is one of this module.
+  /// Returns the command `name`, if it is one of this package.
   public static Optional<Command> find(String name) {
     return Optional.ofNullable(COMMANDS.get(name));
   }

@@ -14,7 +14,7 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /// `elanus collections`: lists the collections of a database.
-final class CollectionsCommand implements Command {
+public final class CollectionsCommand implements Command {
   @Override
   public String help() {
     return """
@@ -60,7 +60,7 @@ final class CollectionsCommand implements Command {
     return true;
   }
 
-  static List<String> names(ApiClient client, String database) {
+  public static List<String> names(ApiClient client, String database) {
     return client
         .rest("collections/list", JsonNodeFactory.instance.objectNode().put("dbName", database))
         .valueStream()

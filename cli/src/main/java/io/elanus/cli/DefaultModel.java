@@ -5,11 +5,11 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /// The embedding models that `elanus import` chooses from.
-enum DefaultModel {
+public enum DefaultModel {
   ENGLISH("Xenova/all-MiniLM-L6-v2", 87, 0.03),
   MULTILINGUAL(ModelId.MULTILINGUAL, 122, 0.02);
 
-  final String modelName;
+  public final String modelName;
 
   /// The size of the download, which a hub reports only file by file.
   final int sizeMb;

@@ -40,17 +40,17 @@ public final class Invocation implements AutoCloseable {
     return terminal;
   }
 
-  String argument(int index) {
+  public String argument(int index) {
     return line.getArgList().get(index);
   }
 
   /// Returns an optional argument.
-  String argument(int index, String fallback) {
+  public String argument(int index, String fallback) {
     return index < line.getArgList().size() ? argument(index) : fallback;
   }
 
   /// Returns the value of an option that takes a number from 1 to `max`.
-  int number(String name, int fallback, int max) {
+  public int number(String name, int fallback, int max) {
     String text = option(name, Integer.toString(fallback));
     int value = text.matches("\\d{1,9}") ? Integer.parseInt(text) : 0;
     if (value < 1 || value > max) {
@@ -59,7 +59,7 @@ public final class Invocation implements AutoCloseable {
     return value;
   }
 
-  boolean hasArguments() {
+  public boolean hasArguments() {
     return !line.getArgList().isEmpty();
   }
 
@@ -76,7 +76,7 @@ public final class Invocation implements AutoCloseable {
     }
   }
 
-  @Nullable String option(String name) {
+  public @Nullable String option(String name) {
     List<String> all = options(name);
     if (all.size() > 1) {
       throw new UsageException("--" + name + " can be given only once");
@@ -115,7 +115,7 @@ public final class Invocation implements AutoCloseable {
 
   /// Returns the value of the option `name`, or else of the environment `variable`, or else
   /// `fallback`.
-  String setting(String name, String variable, String fallback) {
+  public String setting(String name, String variable, String fallback) {
     return option(name, environment.getOrDefault(variable, fallback));
   }
 
@@ -127,7 +127,7 @@ public final class Invocation implements AutoCloseable {
 
   /// Returns a client of `uri`, with the TLS files of the options that start with `prefix`.
   /// Credentials in the URI replace `token`, unless an option has given that.
-  ApiClient client(String uri, String token, String prefix) {
+  public ApiClient client(String uri, String token, String prefix) {
     if (has(prefix + "cert") != has(prefix + "key")) {
       throw new UsageException("--%1$scert and --%1$skey must be given together".formatted(prefix));
     }
@@ -151,7 +151,7 @@ public final class Invocation implements AutoCloseable {
     return value == null ? null : Path.of(value);
   }
 
-  RemoteCollection collection(String name) {
+  public RemoteCollection collection(String name) {
     return new RemoteCollection(client(), database(), name);
   }
 

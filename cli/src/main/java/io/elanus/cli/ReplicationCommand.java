@@ -105,9 +105,9 @@ final class ReplicationCommand implements Command {
   /// Lazily describes the collections of all databases.
   private static Stream<CollectionSchema> schemas(ApiClient client) {
     return Stream.of(client)
-        .flatMap(each -> MigrateCommand.databases(each).stream())
+        .flatMap(each -> each.databases().stream())
         .flatMap(database ->
-            MigrateCommand.collections(client, database).stream()
+            client.collections(database).stream()
                 .map(name -> new RemoteCollection(client, database, name).describe().schema()));
   }
 

@@ -40,7 +40,7 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
   ///
   /// @param named the values of `--model`, which `schema` must use
   /// @param isConfirmed whether the user agrees to all of them
-  void checkConsent(CollectionSchema schema, List<String> named, boolean isConfirmed) {
+  public void checkConsent(CollectionSchema schema, List<String> named, boolean isConfirmed) {
     List<String> unused = new ArrayList<>(named);
     List<String> needed = new ArrayList<>();
     for (FunctionSchema function : schema.functions()) {
@@ -74,7 +74,7 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
 
   /// Throws if the vectors of an export come from other weights than the same field of `target`
   /// uses.
-  static void checkSameWeights(CollectionSchema exported, CollectionSchema target) {
+  public static void checkSameWeights(CollectionSchema exported, CollectionSchema target) {
     for (FunctionSchema from : exported.functions()) {
       for (FunctionSchema to : target.functions()) {
         ModelId source = ModelId.of(from.params());
@@ -107,7 +107,7 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
   }
 
   /// Installs the models that the functions of `schema` use.
-  void installFor(CollectionSchema schema) {
+  public void installFor(CollectionSchema schema) {
     ModelId.allOf(schema)
         .filter(model -> REPOSITORY.matcher(model.name()).matches())
         .forEach(this::install);
@@ -155,7 +155,7 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
   }
 
   /// Returns the model once it is ready, or null if a dry run finds it missing.
-  @Nullable Model install(ModelId model) {
+  public @Nullable Model install(ModelId model) {
     String name = model.name();
     JsonNode status = describe(model);
     if (isMissing(status)) {

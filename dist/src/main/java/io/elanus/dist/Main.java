@@ -3,6 +3,8 @@ package io.elanus.dist;
 import io.elanus.cli.ClientCommands;
 import io.elanus.cli.Command;
 import io.elanus.cli.UsageException;
+import io.elanus.cli.importer.ImportCommand;
+import io.elanus.cli.migration.MigrateCommand;
 import io.elanus.server.config.ServerConfig;
 import io.elanus.server.config.SettingsPage;
 import io.elanus.server.config.StartupException;
@@ -68,6 +70,8 @@ public final class Main {
     Optional<Command> client =
         switch (command) {
           case "backup", "restore" -> Optional.of(new BackupCommand(command.equals("backup")));
+          case "import" -> Optional.of(new ImportCommand());
+          case "migrate" -> Optional.of(new MigrateCommand());
           case "verify" -> Optional.of(new VerifyCommand());
           case "repair" -> Optional.of(new RepairCommand());
           default -> ClientCommands.find(command);

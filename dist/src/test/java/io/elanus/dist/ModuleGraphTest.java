@@ -115,7 +115,7 @@ class ModuleGraphTest {
           Map.entry(
               "frontend",
               Set.of("base", "wire/core", "common/ingest", "engine/text", "role/proxy")),
-          Map.entry("cli", Set.of("base", "wire/core", "common/ingest", "role/data", "frontend")),
+          Map.entry("cli", Set.of("base", "wire/core", "common/ingest", "frontend")),
           Map.entry(
               "dist",
               Set.of(

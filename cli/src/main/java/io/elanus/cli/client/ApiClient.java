@@ -7,8 +7,10 @@ import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.common.ingest.ExactJson;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.proto.common.Status;
+import io.elanus.wire.proto.milvus.ListDatabasesRequest;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc.MilvusServiceBlockingStub;
+import io.elanus.wire.proto.milvus.ShowCollectionsRequest;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -35,6 +37,7 @@ import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -231,6 +234,30 @@ public final class ApiClient implements AutoCloseable {
             ? "connection refused"
             : reason + "; check the port, and whether it needs http:// or https://";
     return new CommandException("cannot reach " + uri() + ": " + advice, error);
+  }
+
+  /// Returns the names of the server's databases, sorted.
+  public List<String> databases() {
+    return call(
+            DatabaseMeta.DEFAULT_NAME,
+            stub -> stub.listDatabases(ListDatabasesRequest.getDefaultInstance()))
+        .getDbNamesList()
+        .stream()
+        .sorted()
+        .toList();
+  }
+
+  /// Returns the names of the collections in `database`, sorted.
+  public List<String> collections(String database) {
+    return call(
+            database,
+            stub ->
+                stub.showCollections(
+                    ShowCollectionsRequest.newBuilder().setDbName(database).build()))
+        .getCollectionNamesList()
+        .stream()
+        .sorted()
+        .toList();
   }
 
   /// Calls a route of the REST API, such as `collections/list`, and returns the response's `data`.

@@ -2,9 +2,9 @@ package io.elanus.role.data.bulkimport;
 
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.role.data.parquet.ParquetException;
-import io.elanus.role.data.parquet.ParquetReader;
-import io.elanus.role.data.parquet.SchemaNode;
+import io.elanus.common.ingest.parquet.ParquetException;
+import io.elanus.common.ingest.parquet.ParquetReader;
+import io.elanus.common.ingest.parquet.SchemaNode;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

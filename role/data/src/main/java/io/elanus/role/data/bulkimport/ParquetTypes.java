@@ -2,8 +2,8 @@ package io.elanus.role.data.bulkimport;
 
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.role.data.parquet.LeafType;
-import io.elanus.role.data.parquet.SchemaNode;
+import io.elanus.common.ingest.parquet.LeafType;
+import io.elanus.common.ingest.parquet.SchemaNode;
 import java.util.Locale;
 import java.util.UUID;
 

@@ -16,11 +16,12 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
@@ -55,10 +56,8 @@ class ParquetRowSourceTest {
   }
 
   private static byte[] file(String name) {
-    try (InputStream in =
-        Objects.requireNonNull(
-            ParquetRowSourceTest.class.getResourceAsStream("/parquet/" + name))) {
-      return in.readAllBytes();
+    try {
+      return Files.readAllBytes(Path.of("../../common/ingest/src/test/resources/parquet", name));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
