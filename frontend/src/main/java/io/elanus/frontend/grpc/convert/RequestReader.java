@@ -115,15 +115,19 @@ public final class RequestReader {
             .setTravelTimestamp(request.getTravelTimestamp())
             .setGuaranteeTimestamp(request.getGuaranteeTimestamp());
     for (SubSearchRequest sub : request.getSubReqsList()) {
-      hybrid
-          .addRequestsBuilder()
-          .setCollectionName(request.getCollectionName())
-          .setNamespace(sub.getNamespace())
-          .setDsl(sub.getDsl())
-          .putAllExprTemplateValues(sub.getExprTemplateValuesMap())
-          .setPlaceholderGroup(sub.getPlaceholderGroup())
-          .setNq(sub.getNq())
-          .addAllSearchParams(sub.getSearchParamsList());
+      var search =
+          hybrid
+              .addRequestsBuilder()
+              .setCollectionName(request.getCollectionName())
+              .setNamespace(sub.getNamespace())
+              .setDsl(sub.getDsl())
+              .putAllExprTemplateValues(sub.getExprTemplateValuesMap())
+              .setPlaceholderGroup(sub.getPlaceholderGroup())
+              .setNq(sub.getNq())
+              .addAllSearchParams(sub.getSearchParamsList());
+      if (request.hasHighlighter()) {
+        search.setHighlighter(request.getHighlighter());
+      }
     }
     return hybrid.build();
   }
@@ -222,9 +226,7 @@ public final class RequestReader {
     if (request.hasIds()) {
       throw DbException.invalid("search by primary keys is not supported in a hybrid search");
     }
-    if (request.hasHighlighter()) {
-      throw DbException.invalid("not support hybrid search with highlight now");
-    }
+
     if (SearchAggregationConverter.read(request) != null) {
       throw DbException.invalid("search aggregation is not supported for hybrid search");
     }

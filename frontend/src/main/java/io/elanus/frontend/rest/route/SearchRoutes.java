@@ -209,6 +209,7 @@ final class SearchRoutes {
     String limit = call.getString("limit", "0");
     rank.put("limit", limit.equals("0") ? DEFAULT_LIMIT : limit);
     putIfSet(rank, "offset", call.getString("offset", ""));
+    putIfSet(rank, "order_by_fields", String.join(",", call.getStrings("orderByFields")));
     putGrouping(rank, call);
     return new HybridSearchRequest(
         RestReadOptions.target(call, "", List.of()), searches, rank, consistency, functions);
@@ -295,6 +296,7 @@ final class SearchRoutes {
             "exprParams",
             "timezone",
             "ignoreGrowing",
+            "orderByFields",
             "functionScore",
             "consistencyLevel",
             "guaranteeTimestamp")

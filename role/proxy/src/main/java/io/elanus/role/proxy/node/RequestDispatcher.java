@@ -703,9 +703,7 @@ final class RequestDispatcher implements ProxyApi {
         quotaCost(request),
         response -> response.stats().longestWait(),
         () -> {
-          checkOptions(request.functionScore());
-          UnknownOptions.check(
-              OptionKeys.Place.OTHER, Objects.requireNonNullElse(request.highlighter(), Map.of()));
+          checkOptions(request);
           return tasks.search().run(context, request);
         });
   }
@@ -721,8 +719,15 @@ final class RequestDispatcher implements ProxyApi {
         response -> response.stats().longestWait(),
         () -> {
           checkOptions(request.functionScore());
+          request.searches().forEach(RequestDispatcher::checkOptions);
           return tasks.hybridSearch().run(context, request);
         });
+  }
+
+  private static void checkOptions(SearchRequest request) {
+    checkOptions(request.functionScore());
+    UnknownOptions.check(
+        OptionKeys.Place.OTHER, Objects.requireNonNullElse(request.highlighter(), Map.of()));
   }
 
   private static void checkOptions(FunctionScore score) {

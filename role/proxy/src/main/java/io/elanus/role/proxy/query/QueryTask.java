@@ -288,8 +288,14 @@ public final class QueryTask {
               ? new Requery.Counts(/* candidates= */ 0, /* returned= */ 0)
               : new Requery.Counts(
                   page.depth() * collection.meta().vchannels().size(), page.limit());
-      return new Requery(shardReader, context, collection, plan.partitions(), guarantee)
-          .run(counts, List.of(), plan.fieldIds(), fields -> readShards(fields, guarantee));
+      var requery = new Requery(shardReader, context, collection, plan.partitions(), guarantee);
+      Requery.Fields fields = requery.divide(counts, List.of(), plan.fieldIds());
+      return readShards(fields.first(), guarantee)
+          .thenCompose(result -> requery.complete(result, fields))
+          .thenCompose(complete ->
+              complete
+                  .map(CompletableFuture::completedFuture)
+                  .orElseGet(() -> readShards(fields.all(), guarantee)));
     }
 
     private CompletableFuture<RowResult> readShards(

@@ -20,7 +20,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Defers fetching output fields until the final rows are known. This pays off when most candidates
@@ -84,15 +83,18 @@ public record Requery(
   /// The batches, the filter of each batch, and the batch index of each hit.
   private record Plan(List<Batch> batches, List<String> filters, int[] batchOf) {}
 
-  /// Runs `read` with the fields that it should fetch, and returns its result with all of them.
+  /// The fields of a read, by the round that fetches them.
+  ///
+  /// @param first the fields to read with all candidates
+  /// @param deferred the fields that [#complete] adds; empty if `first` has them all
+  /// @param all the fields with which to repeat the read if they cannot be added
+  public record Fields(List<FieldId> first, List<FieldId> deferred, List<FieldId> all) {}
+
+  /// Decides which fields are fetched for the final rows only.
   ///
   /// @param ranking the fields needed to choose the final rows
   /// @param outputs the fields needed of the final rows
-  public <T extends Result<T>> CompletableFuture<T> run(
-      Counts counts,
-      List<FieldId> ranking,
-      List<FieldId> outputs,
-      Function<List<FieldId>, CompletableFuture<T>> read) {
+  public Fields divide(Counts counts, List<FieldId> ranking, List<FieldId> outputs) {
     List<FieldId> all = new ArrayList<>(outputs);
     for (FieldId field : ranking) {
       if (!all.contains(field)) {
@@ -101,16 +103,17 @@ public record Requery(
     }
     List<FieldId> deferred = new ArrayList<>(outputs);
     deferred.removeAll(ranking);
-    if (!isWorthwhile(counts, deferred)) {
-      return read.apply(all);
-    }
-    return read.apply(ranking)
-        .thenCompose(result ->
-            fetch(result.rows(), deferred)
-                .thenCompose(rows ->
-                    rows.isPresent()
-                        ? CompletableFuture.completedFuture(result.withRows(rows.get()))
-                        : read.apply(all)));
+    return isWorthwhile(counts, deferred)
+        ? new Fields(ranking, deferred, all)
+        : new Fields(all, List.of(), all);
+  }
+
+  /// Adds the deferred fields to the `result` of a read of the first ones. Returns an empty result
+  /// if a key has several rows, in which case the caller repeats the read with all fields.
+  public <T extends Result<T>> CompletableFuture<Optional<T>> complete(T result, Fields fields) {
+    return fields.deferred.isEmpty()
+        ? CompletableFuture.completedFuture(Optional.of(result))
+        : fetch(result.rows(), fields.deferred).thenApply(rows -> rows.map(result::withRows));
   }
 
   /// Returns whether fetching `deferred` for all candidates could exceed the output limit, or would

@@ -251,11 +251,27 @@ public final class ShardReader {
       CachedCollection collection,
       List<PartitionId> partitions,
       BiFunction<CollectionRoute, QueryCoordService.Shard, ReadRequest> request) {
+    return readAllRouted(context, collection, partitions, request).thenApply(Routed::responses);
+  }
+
+  /// The responses of all shards, and the route on which they were read.
+  public record Routed(CollectionRoute route, List<ReadResponse> responses) {}
+
+  /// Like [#readAll], for a caller that needs the route to interpret the responses.
+  public CompletableFuture<Routed> readAllRouted(
+      CallContext context,
+      CachedCollection collection,
+      List<PartitionId> partitions,
+      BiFunction<CollectionRoute, QueryCoordService.Shard, ReadRequest> request) {
     return deps.retry()
         .onRoutingErrorOrLoading(
             context,
             onNewRoute(collection),
-            () -> readOnce(context, collection, partitions, _ -> true, request));
+            () ->
+                route(context, collection, partitions)
+                    .thenCompose(route ->
+                        send(context, route, _ -> true, request)
+                            .thenApply(responses -> new Routed(route, responses))));
   }
 
   /// Like [#readAll] for the one shard that `request` names.
@@ -433,7 +449,6 @@ public final class ShardReader {
       List<PartitionId> partitions,
       Predicate<VChannel> shardFilter,
       BiFunction<CollectionRoute, QueryCoordService.Shard, ReadRequest> request) {
-    context.cancellation().check();
     return route(context, collection, partitions)
         .thenCompose(route -> send(context, route, shardFilter, request));
   }
@@ -442,6 +457,7 @@ public final class ShardReader {
   /// before the read is rejected.
   private CompletableFuture<CollectionRoute> route(
       CallContext context, CachedCollection collection, List<PartitionId> partitions) {
+    context.cancellation().check();
     return deps.caches()
         .routes()
         .get(context, collection.id())

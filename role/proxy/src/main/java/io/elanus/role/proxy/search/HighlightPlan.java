@@ -14,18 +14,23 @@ import io.elanus.engine.text.analyzer.TextValues;
 import io.elanus.engine.text.function.Bm25Function;
 import io.elanus.engine.text.highlight.Highlighter;
 import io.elanus.engine.text.token.Token;
+import io.elanus.role.proxy.api.HybridSearchRequest;
 import io.elanus.role.proxy.api.SearchRequest;
 import io.elanus.role.proxy.api.SearchResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.read.PrimaryKeyColumns;
+import io.elanus.role.proxy.read.ReadStepRunner;
 import io.elanus.role.proxy.reduce.RankedRows;
 import io.elanus.role.proxy.validation.RequestParams;
+import io.elanus.wire.service.CallContext;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -69,6 +74,17 @@ final class HighlightPlan {
       terms.addAll(termsByQuery.get(query));
       return terms;
     }
+
+    /// Adds the terms of another search of the field. Planning rejects a different number of
+    /// queries.
+    HighlightedField addTerms(HighlightedField other) {
+      for (int query = 0;
+          query < Math.min(termsByQuery.size(), other.termsByQuery.size());
+          query++) {
+        termsByQuery.get(query).addAll(other.termsByQuery.get(query));
+      }
+      return this;
+    }
   }
 
   private HighlightPlan(Highlighter highlighter, List<HighlightedField> fields) {
@@ -80,9 +96,32 @@ final class HighlightPlan {
   /// invalid.
   static HighlightPlan parse(CachedCollection collection, SearchRequest request) {
     Map<String, String> params = request.highlighter();
-    if (params == null) {
-      return NONE;
+    return params == null ? NONE : parse(collection, params, List.of(request));
+  }
+
+  /// Returns the plan for the highlighter of the sub-searches, which is where pymilvus puts it. It
+  /// marks the terms of their BM25 queries in every hit, whichever search has found it.
+  static HighlightPlan parse(CachedCollection collection, HybridSearchRequest request) {
+    List<SearchRequest> searches =
+        request.searches().stream().filter(search -> search.highlighter() != null).toList();
+    Map<String, String> params = Objects.requireNonNull(searches.getFirst().highlighter());
+    if (searches.stream().anyMatch(search -> !params.equals(search.highlighter()))) {
+      throw DbException.invalid(
+          "the sub-searches of a hybrid search must have the same highlighter");
     }
+    List<SearchRequest> fullText =
+        searches.stream().filter(search -> isFullText(collection, search)).toList();
+    // Without a BM25 search, the others are rejected if their text is to be marked.
+    return parse(collection, params, fullText.isEmpty() ? searches : fullText);
+  }
+
+  private static boolean isFullText(CachedCollection collection, SearchRequest search) {
+    return collection.functions().of(SearchPlanner.annsField(collection, search.params()))
+        instanceof Bm25Function;
+  }
+
+  private static HighlightPlan parse(
+      CachedCollection collection, Map<String, String> params, List<SearchRequest> searches) {
     Highlighter highlighter =
         new Highlighter(
             tags(params, "pre_tags", "<em>"),
@@ -93,8 +132,10 @@ final class HighlightPlan {
                 number(params, "num_of_fragments", /* defaultValue= */ 5, /* min= */ 0)));
     Map<String, HighlightedField> fields = new LinkedHashMap<>();
     if (RequestParams.getBoolean(params, "highlight_search_text")) {
-      HighlightedField highlighted = forSearchText(collection, request);
-      fields.put(highlighted.field.name(), highlighted);
+      for (SearchRequest search : searches) {
+        HighlightedField highlighted = forSearchText(collection, search);
+        fields.merge(highlighted.field.name(), highlighted, HighlightedField::addTerms);
+      }
     }
     for (JsonNode query : array(params, "highlight_query")) {
       String name = text(query, "field");
@@ -116,7 +157,8 @@ final class HighlightPlan {
 
   private static HighlightedField forSearchText(
       CachedCollection collection, SearchRequest request) {
-    if (!RequestParams.getString(request.params(), IndexParamKeys.METRIC_TYPE).equals("BM25")) {
+    String metric = RequestParams.getString(request.params(), IndexParamKeys.METRIC_TYPE);
+    if (metric.isEmpty() ? !isFullText(collection, request) : !metric.equals("BM25")) {
       // Milvus's message omits the actual metric too.
       throw DbException.invalid(
           "Search highlight only support with metric type \"BM25\" but was: ");
@@ -237,7 +279,14 @@ final class HighlightPlan {
   }
 
   /// Returns the fragments of every hit for each highlighted field.
-  List<SearchResponse.Highlight> highlight(RankedRows hits) {
+  CompletableFuture<List<SearchResponse.Highlight>> highlight(
+      ReadStepRunner steps, CallContext context, CachedCollection collection, RankedRows hits) {
+    return fields.isEmpty()
+        ? CompletableFuture.completedFuture(List.of())
+        : steps.analyze(context, collection, () -> highlight(hits));
+  }
+
+  private List<SearchResponse.Highlight> highlight(RankedRows hits) {
     List<SearchResponse.Highlight> out = new ArrayList<>();
     for (HighlightedField highlighted : fields) {
       Column values = column(hits, highlighted.field);

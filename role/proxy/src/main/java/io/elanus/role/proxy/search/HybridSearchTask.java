@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the sub-searches of a hybrid search concurrently with the same guarantee timestamp, and
@@ -47,6 +48,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class HybridSearchTask {
+  private static final String ORDER_BY = "order_by_fields";
   private static final int MAX_BOOSTS = 16_384;
 
   /// Each sub-search sends a request to each shard.
@@ -131,12 +133,17 @@ public final class HybridSearchTask {
       filters.add(subSearch.target().filter());
       filters.addAll(boosts);
     }
-    return steps
-        .plan(
-            context,
-            collection,
-            filters,
-            () -> new PlannedSearch(context, collection, request, outputs, rerank))
+    CompletableFuture<HighlightPlan> analyzed =
+        request.searches().stream().allMatch(search -> search.highlighter() == null)
+            ? CompletableFuture.completedFuture(HighlightPlan.NONE)
+            : steps.analyze(context, collection, () -> HighlightPlan.parse(collection, request));
+    return analyzed
+        .thenCompose(highlights ->
+            steps.plan(
+                context,
+                collection,
+                filters,
+                () -> new PlannedSearch(context, collection, request, outputs, highlights, rerank)))
         .thenCompose(PlannedSearch::execute);
   }
 
@@ -146,6 +153,7 @@ public final class HybridSearchTask {
     private final CachedCollection collection;
     private final HybridSearchRequest request;
     private final OutputPlan outputs;
+    private final HighlightPlan highlights;
     private final RerankPlan rerank;
     private final List<SearchPlan> searches;
     private final TimestampOptions timeOptions;
@@ -155,11 +163,13 @@ public final class HybridSearchTask {
         CachedCollection collection,
         HybridSearchRequest request,
         OutputPlan outputs,
+        HighlightPlan highlights,
         RerankPlan rerank) {
       this.context = context;
       this.collection = collection;
       this.request = request;
       this.outputs = outputs;
+      this.highlights = highlights;
       this.rerank = rerank;
       this.searches = planSearches(collection, request, rerank);
       this.timeOptions = TimestampOptions.of(collection, request.rankParams());
@@ -185,18 +195,23 @@ public final class HybridSearchTask {
           new Requery.Counts(
               perShard * collection.meta().vchannels().size(),
               searches.getFirst().maxHits(rerank.limit()));
-      return new Requery(shardReader, context, collection, partitions(searches), guarantee)
-          .run(
-              counts,
-              ranking,
-              outputs.fieldIds(),
-              fields -> searchAll(fields, guarantee).thenCompose(this::rank));
+      List<FieldId> wanted = outputs.fieldIds();
+      highlights.addFields(wanted);
+      var requery = new Requery(shardReader, context, collection, partitions(searches), guarantee);
+      Requery.Fields fields = requery.divide(counts, ranking, wanted);
+      return searchAll(fields.first(), guarantee)
+          .thenCompose(result -> requery.complete(result, fields))
+          .thenCompose(complete ->
+              complete
+                  .map(CompletableFuture::completedFuture)
+                  .orElseGet(() -> searchAll(fields.all(), guarantee)));
     }
 
-    private CompletableFuture<List<ReducedHits>> searchAll(
+    private CompletableFuture<Fused> searchAll(
         List<FieldId> fields, ReadRequest.Guarantee guarantee) {
       return Futures.allAsList(
-          searches.stream().map(plan -> searchOne(plan, fields, guarantee)).toList());
+              searches.stream().map(plan -> searchOne(plan, fields, guarantee)).toList())
+          .thenCompose(this::rank);
     }
 
     private CompletableFuture<ReducedHits> searchOne(
@@ -237,11 +252,19 @@ public final class HybridSearchTask {
     }
 
     private CompletableFuture<SearchResponse> respond(Fused fused) {
-      return steps.respond(
-          context, collection, "search", fused.rows(), outputs, () -> buildResponse(fused));
+      return highlights
+          .highlight(steps, context, collection, fused.rows())
+          .thenCompose(fragments ->
+              steps.respond(
+                  context,
+                  collection,
+                  "search",
+                  fused.rows(),
+                  outputs,
+                  () -> buildResponse(fused, fragments)));
     }
 
-    private SearchResponse buildResponse(Fused result) {
+    private SearchResponse buildResponse(Fused result, List<SearchResponse.Highlight> fragments) {
       RankedRows fused = result.rows();
       boolean elementLevel = isElementLevel(collection, searches);
       SearchReduce.round(fused.scores(), rerank.roundDigits());
@@ -257,7 +280,7 @@ public final class HybridSearchTask {
               Arrays.stream(fused.counts()).max().orElse(0),
               SearchTask.groupColumns(rerank.grouping(), timeOptions, fused),
               elementLevel ? fused.column(CollectionSchema.ELEMENT) : null,
-              List.of(),
+              fragments,
               List.of()),
           result.stats(),
           new SearchResponse.Paging(HybridTs.ZERO, /* token= */ null, /* lastBound= */ 0));
@@ -381,7 +404,25 @@ public final class HybridSearchTask {
         scorer == null ? RerankerParser.parseStrategy(params, count) : scorer,
         GroupPlan.parse(params, collection.schema(), deps.config().requests().maxGroupSize()),
         groupScore(params),
-        SearchOrder.parse(params, collection.schema()));
+        SearchOrder.parse(Map.of(ORDER_BY, sharedOption(request, ORDER_BY)), collection.schema()));
+  }
+
+  /// Returns an option of the whole search, or an empty string. Sub-searches may set it too,
+  /// because pymilvus sends the arguments of `hybrid_search` only there.
+  private static String sharedOption(HybridSearchRequest request, String key) {
+    List<String> values =
+        Stream.concat(
+                Stream.of(request.rankParams()),
+                request.searches().stream().map(SearchRequest::params))
+            .map(params -> RequestParams.getString(params, key))
+            .filter(value -> !value.isEmpty())
+            .distinct()
+            .toList();
+    if (values.size() > 1) {
+      throw DbException.invalid(
+          key + " applies to the whole hybrid search, so it must be the same wherever it is set");
+    }
+    return values.isEmpty() ? "" : values.getFirst();
   }
 
   private static Fusion.ScoreMode groupScore(Map<String, String> params) {

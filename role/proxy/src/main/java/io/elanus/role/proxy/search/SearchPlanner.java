@@ -74,7 +74,7 @@ public final class SearchPlanner {
       long hybridDepth,
       @Nullable GroupPlan grouping) {
     Map<String, String> params = request.params();
-    checkSupported(params, hybridDepth > 0);
+    UnsupportedOptionValidator.checkSearch(params);
     TimestampOptions _ = TimestampOptions.of(collection, params); // Fails before shards are read.
     ReadLimits limits = config.limits(collection);
     List<PartitionId> partitions = ReadScopes.resolvePartitions(collection, request.target());
@@ -259,14 +259,6 @@ public final class SearchPlanner {
     boolean inner = RequestParams.ignoresGrowing(searchParams);
     searchParams.remove(RequestParams.IGNORE_GROWING);
     return outer || inner;
-  }
-
-  private static void checkSupported(Map<String, String> params, boolean inHybrid) {
-    UnsupportedOptionValidator.checkSearch(params);
-    if (inHybrid && !RequestParams.getString(params, "order_by_fields").isEmpty()) {
-      throw DbException.invalid(
-          "order_by_fields must be set on the hybrid search, not on a sub-search");
-    }
   }
 
   static OutputPlan outputs(CachedCollection collection, ReadTarget target) {

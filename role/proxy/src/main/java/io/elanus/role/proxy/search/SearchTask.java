@@ -215,18 +215,21 @@ public final class SearchTask {
     /// Returns the final hits. [Requery] decides whether the output fields are read with all
     /// candidates, or afterwards for the final hits only.
     private CompletableFuture<ReducedHits> read(ReadRequest.Guarantee guarantee) {
-      List<FieldId> fields = outputs.fieldIds();
-      highlights.addFields(fields);
+      List<FieldId> wanted = outputs.fieldIds();
+      highlights.addFields(wanted);
       var counts =
           new Requery.Counts(
               plan.maxHits(plan.searchedDepth()) * collection.meta().vchannels().size(),
               plan.maxHits(plan.window().topK()));
-      return new Requery(shardReader, context, collection, plan.options().partitions(), guarantee)
-          .run(
-              counts,
-              rankingFields(scorer, order),
-              fields,
-              fetched -> searchShards(fetched, guarantee));
+      var requery =
+          new Requery(shardReader, context, collection, plan.options().partitions(), guarantee);
+      Requery.Fields fields = requery.divide(counts, rankingFields(scorer, order), wanted);
+      return searchShards(fields.first(), guarantee)
+          .thenCompose(result -> requery.complete(result, fields))
+          .thenCompose(complete ->
+              complete
+                  .map(CompletableFuture::completedFuture)
+                  .orElseGet(() -> searchShards(fields.all(), guarantee)));
     }
 
     private boolean isReordered() {
@@ -294,18 +297,16 @@ public final class SearchTask {
     }
 
     private CompletableFuture<SearchResponse> respond(ReducedHits merged) {
-      CompletableFuture<List<SearchResponse.Highlight>> highlighted =
-          request.highlighter() == null
-              ? CompletableFuture.completedFuture(List.of())
-              : steps.analyze(context, collection, () -> highlights.highlight(merged.hits()));
-      return highlighted.thenCompose(fragments ->
-          steps.respond(
-              context,
-              collection,
-              "search",
-              merged.hits(),
-              outputs,
-              () -> buildResponse(merged, fragments)));
+      return highlights
+          .highlight(steps, context, collection, merged.hits())
+          .thenCompose(fragments ->
+              steps.respond(
+                  context,
+                  collection,
+                  "search",
+                  merged.hits(),
+                  outputs,
+                  () -> buildResponse(merged, fragments)));
     }
 
     private SearchResponse buildResponse(

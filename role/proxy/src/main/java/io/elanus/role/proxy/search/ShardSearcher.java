@@ -48,6 +48,14 @@ final class ShardSearcher {
 
   /// The responses of all shards.
   record Responses(List<ReadResponse.Hits> hits, IndexMeta index, MetricType metric) {
+    static Responses of(SearchPlan plan, ShardReader.Routed read) {
+      IndexMeta index = indexOf(plan, read.route());
+      return new Responses(
+          ShardReader.expect(ReadResponse.Hits.class, read.responses()),
+          index,
+          IndexParamKeys.metricType(index.buildParams()));
+    }
+
     ReducedHits toReducedHits(RankedRows ranked) {
       long searched = 0;
       WorkCounts work = WorkCounts.NONE;
@@ -72,39 +80,37 @@ final class ShardSearcher {
       List<FieldId> outputs,
       Function<VChannel, ReadRequest.Guarantee> guarantee,
       ReadRequest.@Nullable Grouping grouping) {
-    // Carries the index out of the callback, which alone sees the route. It is the same for all
-    // shards.
-    IndexMeta[] index = new IndexMeta[1];
-    MetricType[] metric = new MetricType[1];
     return shardReader
-        .readAll(
+        .readAllRouted(
             context,
             collection,
             plan.options().partitions(),
-            (route, shard) -> {
-              index[0] = index(plan, route);
-              metric[0] = metric(plan, index[0].buildParams());
-              if (grouping != null) {
-                checkGroupingSupported(index[0].buildParams());
-              }
-              SearchPlan tuned = RecallTarget.apply(plan, index[0], metric[0], context.span());
-              return new ReadRequest.Search(
-                  new ReadRequest.Scope(
-                      shard.vchannel(),
-                      collection.id(),
-                      plan.options().partitions(),
-                      plan.options().ignoreGrowing()),
-                  guarantee.apply(shard.vchannel()),
-                  plan.filter().text(),
-                  target(tuned, metric[0], index[0].buildParams()),
-                  outputs,
-                  grouping,
-                  plan.options().boosting(),
-                  new OutputLimit("search", shardReader.maxOutputBytes()));
-            })
-        .thenApply(responses ->
-            new Responses(
-                ShardReader.expect(ReadResponse.Hits.class, responses), index[0], metric[0]));
+            (route, shard) ->
+                new ReadRequest.Search(
+                    new ReadRequest.Scope(
+                        shard.vchannel(),
+                        collection.id(),
+                        plan.options().partitions(),
+                        plan.options().ignoreGrowing()),
+                    guarantee.apply(shard.vchannel()),
+                    plan.filter().text(),
+                    target(context, plan, indexOf(plan, route)),
+                    outputs,
+                    grouping,
+                    plan.options().boosting(),
+                    new OutputLimit("search", shardReader.maxOutputBytes())))
+        .thenApply(read -> Responses.of(plan, read));
+  }
+
+  /// Checks `plan` against the index, and returns what the shards are to search for.
+  private static ReadRequest.Search.Target target(
+      CallContext context, SearchPlan plan, IndexMeta index) {
+    MetricType metric = metric(plan, index.buildParams());
+    if (plan.grouping() != null) {
+      checkGroupingSupported(index.buildParams());
+    }
+    return target(
+        RecallTarget.apply(plan, index, metric, context.span()), metric, index.buildParams());
   }
 
   private static ReadRequest.Search.Target target(
@@ -137,7 +143,7 @@ final class ShardSearcher {
         options);
   }
 
-  private static IndexMeta index(SearchPlan plan, CollectionRoute route) {
+  private static IndexMeta indexOf(SearchPlan plan, CollectionRoute route) {
     IndexMeta index = route.index(plan.field().id());
     if (index == null) {
       throw DbException.withExactMessage(
