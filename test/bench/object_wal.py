@@ -42,7 +42,7 @@ class Bench:
         kinds = Counter()
         for when, method, path, _ in map(str.split, self.log.read_text().splitlines()):
             if float(when) >= since:
-                is_log = method == "PUT" and "/wal/" in path and ".identity/" not in path
+                is_log = method == "PUT" and "/wal/" in path and ".identity" not in path
                 kinds["wal" if is_log else "LIST" if "list-type" in path else method] += 1
         return {kind: round(count / (time.time() - since), 2) for kind, count in kinds.items()}
 

@@ -19,13 +19,23 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /// The objects of one log. Keys have fixed-width numbers, so they sort by sequence number, and a
-/// *page* of 1,000 sequence numbers has a common prefix that one request lists.
+/// *page* of 1,000 sequence numbers has a common prefix that one request lists. In a bucket with
+/// versioning or soft delete, a listing steps over all deleted objects with its prefix, so only a
+/// repair lists all records.
 ///
 /// Thread-safe. Methods that access the store block.
 record LogDirectory(ObjectStore objects, PChannel pchannel) {
   static final int PAGE = 1000;
+
+  /// The sequence numbers whose packs, about 3,200, have a common prefix.
+  private static final int PACK_PAGE = 100 * PAGE;
+
+  /// How far before the objects that it must delete a sweep looks for uploads that arrived late.
+  private static final int SWEEP_OVERLAP = 100;
 
   private static final Pattern KEY =
       Pattern.compile("(records|manifests|packs)/(\\d{15})-(\\d{15})(?:-(\\d{15}))?$");
@@ -49,11 +59,11 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
   /// A shared object, and its member that belongs to this log.
   record Shared(SharedObject object, SharedObject.Member member) {}
 
-  private String root() {
+  String root() {
     return ObjectKeys.WAL + "/" + pchannel.name() + "/";
   }
 
-  private static String digits(long number) {
+  static String digits(long number) {
     return String.format(Locale.ROOT, "%015d", number);
   }
 
@@ -85,9 +95,18 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
     return list("records/" + digits(page).substring(3));
   }
 
-  /// Returns the shared objects with a part of this log. Those of an epoch are in upload order.
-  List<Shared> listShared() {
-    return SharedObject.list(objects, pchannel).stream()
+  /// Returns the packs that end between two sequence numbers, and some others.
+  private Stream<Entry> listPacks(long from, long to) {
+    return LongStream.rangeClosed(from / PACK_PAGE, to / PACK_PAGE)
+        .boxed()
+        .flatMap(page -> list("packs/" + digits(page).substring(5)).stream());
+  }
+
+  /// Returns the shared objects in `pages` with a part of this log. Those of an epoch are in upload
+  /// order if the pages ascend.
+  List<Shared> listShared(List<String> pages) {
+    return pages.stream()
+        .flatMap(page -> SharedObject.list(objects, pchannel, page).stream())
         .flatMap(object -> object.members().stream().map(member -> new Shared(object, member)))
         .filter(it -> it.member.pchannel().equals(pchannel))
         .toList();
@@ -138,7 +157,7 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
 
   /// Returns the packs that belong to the log of a new writer's `manifest`.
   List<Pack> listPacks(Manifest manifest) {
-    return list("packs/").stream()
+    return listPacks(manifest.start(), LogObject.sequenceOf(manifest.last()))
         .filter(entry -> entry.sequence >= manifest.start())
         .filter(entry -> entry.epoch == manifest.epochOf(entry.sequence))
         .map(entry -> new Pack(entry.first, entry.sequence, entry.epoch, entry.bytes))
@@ -263,23 +282,26 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
     }
   }
 
-  /// Returns the keys that a confirmed manifest makes obsolete. In a long log, only the pages from
-  /// the sequence number `from` on are searched, so leftovers stay until it is short again.
-  List<String> findObsolete(Manifest manifest, long from) {
-    boolean isShort = LogObject.sequenceOf(manifest.last()) - from < 10 * PAGE;
-    List<Entry> entries = list(isShort ? "" : "manifests/");
-    if (!isShort) {
-      entries.addAll(list("packs/"));
+  /// Returns the objects that a confirmed manifest makes obsolete. The search begins at the start
+  /// of the oldest manifest, so the caller must delete the manifests last.
+  List<Entry> findObsolete(Manifest manifest) {
+    List<Entry> entries = list("manifests/");
+    long oldest = entries.stream().mapToLong(Entry::sequence).min().orElse(manifest.start());
+    long from = Math.max(0, oldest - SWEEP_OVERLAP);
+    LongStream pages = LongStream.rangeClosed(from / PAGE, manifest.start() / PAGE);
+    if (entries.stream().anyMatch(entry -> entry.epoch < manifest.epoch())) {
+      // The former writer may have stored objects beyond the end of its epoch.
+      long end = manifest.epochs().lastKey();
+      pages =
+          LongStream.concat(pages, LongStream.of(end / PAGE, (end + ObjectLog.MAX_UPLOADS) / PAGE));
     }
-    for (long page = from / PAGE; !isShort && page <= manifest.start() / PAGE; page++) {
-      entries.addAll(listPage(page));
-    }
+    listPacks(from, manifest.start()).forEach(entries::add);
+    pages.distinct().forEach(page -> entries.addAll(listPage(page)));
     return entries.stream()
         .filter(entry ->
             (entry.epoch <= manifest.epoch() && entry.sequence < manifest.start())
                 || (entry.epoch < manifest.epoch()
                     && (entry.isManifest || entry.epoch != manifest.epochOf(entry.sequence))))
-        .map(Entry::key)
         .toList();
   }
 

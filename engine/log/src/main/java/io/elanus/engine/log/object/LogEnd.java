@@ -33,8 +33,10 @@ final class LogEnd {
   private final ObjectLog.Deps deps;
   private final LogDirectory directory;
   private final WalOpenOptions options;
-  private final List<Shared> shared;
-  private final Manifest former;
+  private final PageMarkers markers;
+  private List<String> pages;
+  private List<Shared> shared;
+  private Manifest former;
 
   /// The downloaded parts by the key of their object. A repair leaves out the corrupt ones.
   private final Map<String, Part> parts = new ConcurrentHashMap<>();
@@ -44,9 +46,27 @@ final class LogEnd {
     this.deps = deps;
     this.directory = directory;
     this.options = options;
-    this.shared = directory.listShared();
-    this.former =
+    this.markers = new PageMarkers(directory);
+    search(options.isRepair() ? List.of(SharedObject.ALL_PAGES) : markers.pages());
+    if (!options.isRepair() && !markers.hasAny(former.epoch())) {
+      search(List.of(SharedObject.ALL_PAGES));
+    }
+  }
+
+  private void search(List<String> inPages) {
+    pages = inPages;
+    shared = directory.listShared(pages);
+    former =
         options.isRepair() ? directory.readOrRebuildManifest(shared) : directory.readManifest();
+  }
+
+  PageMarkers markers() {
+    return markers;
+  }
+
+  /// Returns the pages in which the former writers may have left shared objects.
+  List<String> pages() {
+    return pages;
   }
 
   Manifest former() {

@@ -223,6 +223,8 @@ final class ObjectLog implements WalLog {
   private final EpochLease lease;
   private final PackIndex packs;
   private final LogPacker packer;
+  private final PageMarkers markers;
+  private final LogTruncator truncator;
 
   /// Its tasks are the uploads, and the check of the fence that confirms them.
   private final Duty duty;
@@ -246,13 +248,9 @@ final class ObjectLog implements WalLog {
   /// Null while the log is open.
   private @Nullable DbException closeReason;
 
-  private CompletableFuture<Void> truncating = Futures.done();
   private long bytesInFlight;
   private boolean awaitsBudget;
   private boolean isChecking;
-
-  /// The start of the log when its obsolete objects were last deleted.
-  private volatile long swept;
 
   /// Creates the handle for a stored manifest, after which `fence` has been checked.
   ObjectLog(
@@ -261,7 +259,8 @@ final class ObjectLog implements WalLog {
       LogDirectory directory,
       Fence fence,
       Manifest manifest,
-      PackIndex packs) {
+      PackIndex packs,
+      PageMarkers markers) {
     this.deps = deps;
     this.shared = shared;
     this.directory = directory;
@@ -269,11 +268,12 @@ final class ObjectLog implements WalLog {
     this.lease = new EpochLease(deps, directory, fence);
     this.packs = packs;
     this.packer = new LogPacker(this, deps, directory);
+    this.markers = markers;
+    this.truncator = new LogTruncator(this, deps, directory, fence, manifest.start());
     this.duty = new Duty(Duty.Kind.WAL_UPLOADS, deps.clock);
     this.manifest = manifest.truncatedTo(manifest.start(), manifest.last());
     this.completeEnd = manifest.last();
     this.last = manifest.last();
-    this.swept = manifest.start();
   }
 
   @Override
@@ -383,6 +383,7 @@ final class ObjectLog implements WalLog {
     Upload upload = uploads.peekLast();
     if (!awaitsBudget
         || upload == null
+        || !markers.has(fence.epoch(), shared.page())
         || state != State.OPEN
         || uploads.size() > MAX_UPLOADS
         || !upload.takesRecords()
@@ -670,43 +671,31 @@ final class ObjectLog implements WalLog {
     return packs;
   }
 
-  /// Retains the last complete object. The future also waits for the deletions.
-  @Override
-  public CompletableFuture<Void> truncate(MessageId before) {
-    return whileOpen(() -> {
-      truncating = truncating.exceptionally(_ -> null).thenCompose(_ -> moveStart(before));
-      return truncating;
-    });
+  PageMarkers markers() {
+    return markers;
   }
 
-  private CompletableFuture<Void> moveStart(MessageId before) {
-    MessageId end = completeEnd;
-    long start = LogObject.sequenceOf(MessageId.min(before, end));
-    if (start <= manifest.start()) {
-      return swept < manifest.start() ? sweep() : Futures.done();
-    }
-    Manifest moved = manifest.truncatedTo(start, end);
-    return CompletableFuture.runAsync(() -> directory.write(moved), deps.blocking)
-        .thenCompose(_ -> fence.check())
-        .thenCompose(_ -> {
-          manifest = moved;
-          packs.removeBefore(start);
-          return sweep();
-        });
+  /// Retains the last complete object. The future also waits for the deletions, unless
+  /// [LogTruncator] postpones them.
+  @Override
+  public CompletableFuture<Void> truncate(MessageId before) {
+    return whileOpen(() -> truncator.truncate(before));
+  }
+
+  /// Returns the last record of the [#lastComplete] object.
+  MessageId completeEnd() {
+    return completeEnd;
+  }
+
+  /// Adopts a stored manifest with a later start, after which the fence has held.
+  void onTruncated(Manifest moved) {
+    manifest = moved;
+    packs.removeBefore(moved.start());
   }
 
   /// Deletes the objects that the manifest has made obsolete.
   CompletableFuture<Void> sweep() {
-    Manifest confirmed = manifest;
-    return Futures.submit(deps.blocking, () -> directory.findObsolete(confirmed, swept))
-        .thenCompose(keys -> deps.deleteAll(keys, this::deleteUnlessClosed))
-        .thenRun(() -> swept = confirmed.start());
-  }
-
-  private void deleteUnlessClosed(String key) {
-    if (!isClosed()) {
-      directory.objects().deleteListed(key);
-    }
+    return truncator.sweep();
   }
 
   /// Only waits for preceding appends; the next writer relies on its caller's high-water mark.

@@ -15,6 +15,7 @@ import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -33,6 +34,8 @@ public final class ObjectWal implements WalBackend {
 
   /// How often the search for the end of a log is repeated before its failure counts as damage.
   private static final int RECOVERY_RETRIES = 2;
+
+  private record Opened(ObjectLog log, List<String> formerPages) {}
 
   private final ObjectStore objects;
   private final MetaStore meta;
@@ -71,7 +74,7 @@ public final class ObjectWal implements WalBackend {
         .submit(() -> drainEarlier(pchannel, term), () -> WalErrors.closed(pchannel))
         .thenCompose(_ -> takeOver(directory, term, /* above= */ 0, options))
         .thenCompose(
-            log -> deps.loop().submit(() -> register(log), () -> WalErrors.closed(pchannel)));
+            opened -> deps.loop().submit(() -> register(opened), () -> WalErrors.closed(pchannel)));
   }
 
   private CompletableFuture<Void> drainEarlier(PChannel pchannel, long term) {
@@ -81,11 +84,11 @@ public final class ObjectWal implements WalBackend {
         : earlier == null || earlier.term() > term ? Futures.done() : earlier.drain();
   }
 
-  private CompletableFuture<ObjectLog> takeOver(
+  private CompletableFuture<Opened> takeOver(
       LogDirectory directory, long term, long above, WalOpenOptions options) {
     return Fence.raise(meta, directory.pchannel(), term, above)
         .thenCompose(fence -> {
-          CompletableFuture<ObjectLog> recovered =
+          CompletableFuture<Opened> recovered =
               recover(directory, fence, options, RECOVERY_RETRIES);
           // What a later writer has deleted looks like a loss.
           return recovered.exceptionallyCompose(_ -> fence.check().thenCompose(_ -> recovered));
@@ -93,7 +96,7 @@ public final class ObjectWal implements WalBackend {
   }
 
   /// Ends the former epoch and stores the manifest of the new one.
-  private CompletableFuture<ObjectLog> recover(
+  private CompletableFuture<Opened> recover(
       LogDirectory directory, Fence fence, WalOpenOptions options, int retries) {
     return Futures.submit(deps.blocking(), () -> tryRecover(directory, fence, options))
         .thenCompose(log -> log)
@@ -105,7 +108,7 @@ public final class ObjectWal implements WalBackend {
   }
 
   /// Blocks.
-  private CompletableFuture<ObjectLog> tryRecover(
+  private CompletableFuture<Opened> tryRecover(
       LogDirectory directory, Fence fence, WalOpenOptions options) {
     LogEnd end = new LogEnd(deps, directory, options);
     Manifest former = end.former();
@@ -121,17 +124,22 @@ public final class ObjectWal implements WalBackend {
     }
     return end.continueWith(fence)
         .thenCompose(manifest -> {
+          end.markers().add(fence.epoch(), shared.page());
           directory.write(manifest);
           directory.writeTail(manifest);
           PackIndex packs = new PackIndex();
           directory.listPacks(manifest).forEach(packs::add);
           return fence
               .check()
-              .thenApply(_ -> new ObjectLog(deps, shared, directory, fence, manifest, packs));
+              .thenApply(_ ->
+                  new Opened(
+                      new ObjectLog(deps, shared, directory, fence, manifest, packs, end.markers()),
+                      end.pages()));
         });
   }
 
-  private CompletableFuture<WalLog> register(ObjectLog log) {
+  private CompletableFuture<WalLog> register(Opened opened) {
+    ObjectLog log = opened.log();
     ObjectLog other = logs.get(log.pchannel());
     if (closed || (other != null && other.manifest().epoch() > log.manifest().epoch())) {
       return CompletableFuture.failedFuture(WalErrors.closed(log.pchannel()));
@@ -141,7 +149,7 @@ public final class ObjectWal implements WalBackend {
     }
     logs.put(log.pchannel(), log);
     log.sweep(); // The next one finds what a failure leaves behind.
-    shared.sweepLater(log.pchannel());
+    opened.formerPages().forEach(page -> shared.sweepLater(log.pchannel(), page));
     return CompletableFuture.completedFuture(log);
   }
 

@@ -17,12 +17,19 @@ import java.util.regex.Pattern;
 /// belongs to, so that a listing tells a new writer what to download, and [SharedUploads] what to
 /// delete.
 ///
+/// Its key begins with a *page*, which a process replaces after a few thousand objects. In a bucket
+/// with versioning or soft delete, listings step over the deleted objects, of which the whole
+/// directory has millions.
+///
 /// Immutable.
 ///
 /// @param members in the order of the parts
 record SharedObject(String key, List<Member> members) {
   /// The length of all members' names that fits into one component of a key.
-  static final int MAX_NAMES_LENGTH = 230;
+  static final int MAX_NAMES_LENGTH = 220;
+
+  /// Stands for all pages, and for the objects of the builds that have none.
+  static final String ALL_PAGES = "";
 
   private static final Pattern MEMBER = Pattern.compile("_(\\d+)\\.(\\d+)\\.(\\d+)");
 
@@ -48,21 +55,26 @@ record SharedObject(String key, List<Member> members) {
     return ObjectKeys.WAL + "/" + prefixOf(pchannel) + ".shared/";
   }
 
-  /// Names the `number`th shared object of a process. The key is unique, because each epoch of a
-  /// log belongs to one process.
-  static SharedObject of(long number, List<Member> members) {
+  /// Names a page. Those of a process must have increasing numbers; two processes may share one.
+  static String page(long number) {
+    return "p" + LogDirectory.digits(number) + "-";
+  }
+
+  /// Names the `number`th shared object of a process in `page`. The key is unique, because each
+  /// epoch of a log belongs to one process.
+  static SharedObject of(String page, long number, List<Member> members) {
     StringBuilder key = new StringBuilder(directoryOf(members.getFirst().pchannel));
-    key.append(String.format(Locale.ROOT, "%015d", number));
+    key.append(page).append(String.format(Locale.ROOT, "%09d", number));
     members.forEach(member -> key.append(member.name()));
     return new SharedObject(key.toString(), members);
   }
 
-  /// Returns the objects in the [directory][#directoryOf] of `pchannel`. Those of one process are
-  /// in the order of their uploads. Blocks.
-  static List<SharedObject> list(ObjectStore objects, PChannel pchannel) {
+  /// Returns the objects of `page` in the [directory][#directoryOf] of `pchannel`. Those of one
+  /// process are in the order of their uploads. Blocks.
+  static List<SharedObject> list(ObjectStore objects, PChannel pchannel, String page) {
     String directory = directoryOf(pchannel);
     List<SharedObject> listed = new ArrayList<>();
-    for (ObjectStat object : objects.list(directory)) {
+    for (ObjectStat object : objects.list(directory + page)) {
       List<Member> members = new ArrayList<>();
       for (Matcher it = MEMBER.matcher(object.key().substring(directory.length())); it.find(); ) {
         members.add(

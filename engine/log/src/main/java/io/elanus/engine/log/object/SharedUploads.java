@@ -15,8 +15,10 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,6 +44,10 @@ final class SharedUploads {
   private static final Duration MIN_PATIENCE = Duration.ofSeconds(1);
   private static final Duration SWEEP_DELAY = Duration.ofSeconds(5);
 
+  /// The number of objects after which the next sweep begins a new page. Azure steps over 5,000
+  /// deleted ones in a request.
+  private static final int PAGE_OBJECTS = 4000;
+
   /// The records that a log has not begun to upload.
   record Offer(Member member, long bytes) {}
 
@@ -50,12 +56,27 @@ final class SharedUploads {
   /// @param onOutcome is told whether the part is stored. After `false`, it may be told again.
   record Share(Part part, Consumer<Boolean> onOutcome) {}
 
+  /// A page in the directory of `pchannel`.
+  private record Page(PChannel pchannel, String name) {
+    String prefix() {
+      return SharedObject.directoryOf(pchannel) + name;
+    }
+  }
+
   private final ObjectStore objects;
   private final ObjectLog.Deps deps;
   private final Map<PChannel, ObjectLog> logs;
   private final Duty deletions;
-  private long uploaded;
-  private int running;
+
+  /// The pages that the next sweep lists, by their prefix.
+  private final Map<String, Page> unswept = new TreeMap<>();
+
+  /// The page of each running upload.
+  private final List<String> running = new ArrayList<>();
+
+  private long pageNumber;
+  private volatile String page;
+  private long uploadedToPage;
   private boolean isSweepPending;
   private boolean isSweeping;
   private int failedSweeps;
@@ -72,12 +93,19 @@ final class SharedUploads {
     this.deps = deps;
     this.logs = logs;
     this.deletions = new Duty(Duty.Kind.WAL_TRUNCATION, deps.clock());
+    this.pageNumber = deps.clock().wallMs();
+    this.page = SharedObject.page(pageNumber);
+  }
+
+  /// Returns the page of the next uploads, in which only logs with a marker take part. Thread-safe.
+  String page() {
+    return page;
   }
 
   /// Uses the turn of `first` in the budget for its records and those of other logs. Returns false
   /// if there is nothing to share.
   boolean tryUpload(ObjectLog first) {
-    if (running >= MAX_RUNNING || first.offer() == null) {
+    if (running.size() >= MAX_RUNNING || first.offer() == null) {
       return false;
     }
     List<ObjectLog> candidates = new ArrayList<>(logs.values());
@@ -105,7 +133,7 @@ final class SharedUploads {
     }
     long total = bytes;
     upload(
-        SharedObject.of(uploaded++, members),
+        SharedObject.of(page, uploadedToPage++, members),
         sharing.stream().map(log -> log.share(total)).toList(),
         first.pchannel());
     return true;
@@ -117,11 +145,12 @@ final class SharedUploads {
     Duration patience = Collections.max(List.of(MIN_PATIENCE, deps.budget().slowDuration()));
     Timers.Cancellable timeout = deps.scheduler().schedule(patience, () -> report.accept(false));
     long startNanos = deps.budget().nanoTime();
-    running++;
+    String used = page;
+    running.add(used);
     CompletableFuture.runAsync(() -> objects.put(object.key(), content), deps.blocking())
         .whenCompleteAsync(
             (_, failure) -> {
-              running--;
+              running.remove(used);
               timeout.cancel();
               if (failure == null) {
                 deps.budget().recordUpload(startNanos);
@@ -133,7 +162,7 @@ final class SharedUploads {
                 isConfirming = false;
                 fences = null;
               }
-              sweepLater(pchannel);
+              sweepLater(pchannel, used);
             },
             deps.loop().unlessClosed());
   }
@@ -151,12 +180,21 @@ final class SharedUploads {
     return fences.thenAccept(fence::checkAmong);
   }
 
-  /// Deletes the obsolete objects in the directory of `pchannel` soon, and then repeatedly until
-  /// none of this process is left. An idle process therefore makes no requests.
-  void sweepLater(PChannel pchannel) {
+  /// Deletes the obsolete objects in a page of the directory of `pchannel` soon, and then
+  /// repeatedly until none of this process is left. An idle process therefore makes no requests.
+  void sweepLater(PChannel pchannel, String name) {
+    sweepLater(new Page(pchannel, name));
+  }
+
+  private void sweepLater(Page swept) {
+    unswept.put(swept.prefix(), swept);
+    scheduleSweep();
+  }
+
+  private void scheduleSweep() {
     if (!isSweepPending) {
       isSweepPending = true;
-      deps.scheduler().schedule(SWEEP_DELAY, () -> sweep(pchannel));
+      deps.scheduler().schedule(SWEEP_DELAY, this::sweep);
     }
   }
 
@@ -165,22 +203,29 @@ final class SharedUploads {
     return deletions;
   }
 
-  private void sweep(PChannel pchannel) {
+  private void sweep() {
     isSweepPending = false;
     if (isSweeping) {
-      sweepLater(pchannel);
+      scheduleSweep();
       return;
     }
     isSweeping = true;
-    Sweep sweep = new Sweep(Map.copyOf(logs));
+    if (uploadedToPage >= PAGE_OBJECTS && page.equals(SharedObject.page(pageNumber))) {
+      pageNumber = Math.max(pageNumber + 1, deps.clock().wallMs());
+    }
+    Sweep sweep = new Sweep();
+    unswept.clear();
     deletions.begin(this);
-    Futures.submit(deps.blocking(), () -> sweep.findObsolete(pchannel))
+    Futures.submit(deps.blocking(), sweep::findObsolete)
         .thenCompose(keys -> deps.deleteAll(keys, objects::deleteListed))
+        .thenCompose(_ -> deps.inParallel(sweep.openLogs(), sweep::updateMarkers))
         .whenCompleteAsync(
             (_, failure) -> {
               isSweeping = false;
               if (failure == null) {
                 deletions.cancel(this); // It does not show that a log has been truncated.
+                uploadedToPage = page.equals(sweep.nextPage) ? uploadedToPage : 0;
+                page = sweep.nextPage;
               } else {
                 deletions.end(this, failure);
               }
@@ -191,9 +236,7 @@ final class SharedUploads {
                         "failed to delete shared WAL objects, retrying: {}",
                         Futures.unwrap(failure).getMessage());
               }
-              if (failure != null || sweep.hasOwnLeft) {
-                sweepLater(pchannel);
-              }
+              (failure == null ? sweep.withOwnLeft : sweep.pages).forEach(this::sweepLater);
             },
             deps.loop().unlessClosed());
   }
@@ -202,18 +245,25 @@ final class SharedUploads {
   /// object, or in the manifest of a later epoch. It considers the objects of this process and of
   /// the writers that it has replaced. Of several successors, the last one deletes an object.
   private final class Sweep {
-    private final Map<PChannel, ObjectLog> handles;
+    private final Map<PChannel, ObjectLog> handles = new TreeMap<>(logs);
     private final Map<PChannel, Long> latestEpochs = new HashMap<>();
-    private boolean hasOwnLeft;
+    private final List<Page> pages = List.copyOf(unswept.values());
+    private final List<Page> withOwnLeft = new ArrayList<>();
+    private final String nextPage = SharedObject.page(pageNumber);
 
-    Sweep(Map<PChannel, ObjectLog> handles) {
-      this.handles = handles;
-    }
+    /// The pages that can have objects of this process which the listings do not show.
+    private final List<String> inUse =
+        Stream.concat(running.stream(), Stream.of(page, nextPage)).toList();
 
     /// Blocks.
-    List<String> findObsolete(PChannel pchannel) {
+    List<String> findObsolete() {
+      return pages.stream().flatMap(it -> findObsolete(it).stream()).distinct().toList();
+    }
+
+    private List<String> findObsolete(Page listed) {
       List<String> keys = new ArrayList<>();
-      for (SharedObject object : SharedObject.list(objects, pchannel)) {
+      boolean hasOwnLeft = false;
+      for (SharedObject object : SharedObject.list(objects, listed.pchannel, listed.name)) {
         List<Member> members = object.members();
         if (members.stream().noneMatch(member -> localEpoch(member) >= member.epoch())) {
           continue;
@@ -224,7 +274,28 @@ final class SharedUploads {
           hasOwnLeft |= members.stream().anyMatch(member -> localEpoch(member) == member.epoch());
         }
       }
+      // The pages of this process are swept in any case, and listing them all is slow.
+      if (hasOwnLeft && !listed.name.equals(SharedObject.ALL_PAGES)) {
+        withOwnLeft.add(listed);
+      }
       return keys;
+    }
+
+    List<ObjectLog> openLogs() {
+      return handles.values().stream().filter(log -> !log.isClosed()).toList();
+    }
+
+    /// Lets `log` use the next page, and forgets those without objects of this process. If an
+    /// object of a former writer is left, the marker of the log that needs it remains. Blocks.
+    void updateMarkers(ObjectLog log) {
+      long epoch = log.manifest().epoch();
+      log.markers().add(epoch, nextPage);
+      log.markers()
+          .retain(
+              epoch,
+              name ->
+                  inUse.contains(name)
+                      || withOwnLeft.stream().anyMatch(it -> it.name.equals(name)));
     }
 
     private long localEpoch(Member member) {

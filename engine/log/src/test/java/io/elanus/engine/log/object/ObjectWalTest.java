@@ -210,7 +210,8 @@ class ObjectWalTest {
     held.getFirst().run();
 
     assertThat(read(write(open(3), "b"))).containsExactly("a", "b");
-    assertThat(objects.list("wal/")).as("two records and a manifest").hasSize(3);
+    threads.advance(Duration.ofMinutes(1));
+    assertThat(objects.list("wal/")).as("two records, a manifest and a marker").hasSize(4);
   }
 
   @Test
@@ -318,7 +319,7 @@ class ObjectWalTest {
     assertThat(reopened.lastId()).isEqualTo(log.lastId());
     assertThat(read(reopened)).hasSize(10_500).startsWith("r1500").endsWith("r11999");
     assertThat(objects.list("wal/"))
-        .filteredOn(object -> !object.key().contains("/packs/"))
+        .filteredOn(object -> !object.key().matches(".*/(packs|pages)/.*"))
         .hasSize(10_501);
     assertThat(directory.listPacks(directory.readManifest()))
         .hasSameSizeAs(packs())

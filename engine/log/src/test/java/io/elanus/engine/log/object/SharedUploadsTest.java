@@ -216,9 +216,11 @@ class SharedUploadsTest {
     old.crash();
     Node successor = new Node();
     successor.onPut =
-        (_, put) -> {
+        (key, put) -> {
           put.run();
-          successor.crash();
+          if (key.contains("/manifests/")) {
+            successor.crash();
+          }
         };
     assertFails(() -> successor.open(0, 2), ErrorCode.IO_FAILED);
     new Node().open(1, 2);
