@@ -44,18 +44,30 @@ final class GroupTable extends Reducer {
   @Override
   void addBlock(int count) {
     if (keys.length > 0) {
-      Arrays.fill(hashes, 0, count, 0);
-      for (int k = 0; k < keys.length; k++) {
-        sources[k].hashInto(hashes);
-      }
       findGroups(count);
     }
+    accumulate(count);
+  }
+
+  /// Finds the groups of a block of elements, and keeps the first element of each row in each
+  /// group. Returns their number.
+  int findDistinctGroups(Elements elements, int count) {
+    findGroups(count);
+    return elements.removeRepeats(groups, count, groupHashes.length);
+  }
+
+  /// Adds the first `count` values of the measures to the groups that were found last.
+  void accumulate(int count) {
     accumulators.forEach(accumulator -> accumulator.add(groups, count));
   }
 
   /// Guesses each row's group by its hash, verifies the guesses one key at a time, and searches
   /// again for the few rows that are left.
   private void findGroups(int count) {
+    Arrays.fill(hashes, 0, count, 0);
+    for (int k = 0; k < keys.length; k++) {
+      sources[k].hashInto(hashes);
+    }
     int[] positions = table;
     long[] known = groupHashes;
     int mask = positions.length - 1;

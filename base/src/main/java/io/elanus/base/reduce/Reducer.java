@@ -4,8 +4,12 @@ import io.elanus.base.column.Column;
 import io.elanus.base.column.Columns;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.work.WorkScope;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Applies a [Reduction] to rows, or merges its partial results. Input is processed in blocks, one
@@ -13,12 +17,20 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 public abstract sealed class Reducer permits TopRows, GroupTable {
-  /// A block is shortened until the strings of each column take at most this many bytes.
+  /// A block is shortened until the strings or arrays of each column take at most this many bytes.
   private static final int BLOCK_STRING_BYTES = 128 << 10;
 
   private final Reduction reduction;
-  private final List<Reduction.Input> distinctInputs;
-  private final List<Values> inputs;
+  private final List<Reduction.Input> columnInputs = new ArrayList<>();
+
+  /// The values of each of `columnInputs`, or of each column of a partial result. The keys come
+  /// first. Measures of the same input share its values.
+  private final List<Values> inputs = new ArrayList<>();
+
+  /// The index in `inputs` of the key that is unnested, or -1.
+  private final int arrayInput;
+
+  private final @Nullable Elements elements;
 
   /// The selected rows of the current block, relative to the first.
   private final int[] rows = new int[Values.BLOCK_ROWS];
@@ -30,19 +42,40 @@ public abstract sealed class Reducer permits TopRows, GroupTable {
   Reducer(Reduction reduction, boolean merges) {
     this.reduction = reduction;
     List<Reduction.Input> all = reduction.inputs();
-    this.distinctInputs = all.stream().distinct().toList();
-    int keys = reduction.keys().size();
+    List<Reduction.Key> keys = reduction.keys();
     this.sources = new Values[all.size()];
-    List<Values> shared =
+    this.arrayInput =
         merges
-            ? List.of()
-            : distinctInputs.stream().map(input -> new Values(input.type())).toList();
+            ? -1
+            : IntStream.range(0, keys.size())
+                .filter(k -> keys.get(k).unnests())
+                .findFirst()
+                .orElse(-1);
+    Map<Reduction.Input, Values> shared = new HashMap<>();
     for (int c = 0; c < sources.length; c++) {
-      DataType resultType =
-          c < keys ? all.get(c).type() : Accumulator.typeOf(reduction.measures().get(c - keys));
-      sources[c] = merges ? new Values(resultType) : shared.get(distinctInputs.indexOf(all.get(c)));
+      Reduction.Input input = all.get(c);
+      if (c < keys.size()) {
+        sources[c] = keyValues(keys.get(c), merges);
+      } else if (merges) {
+        sources[c] = new Values(Accumulator.typeOf(reduction.measures().get(c - keys.size())));
+      } else if (shared.containsKey(input)) {
+        sources[c] = shared.get(input);
+        continue;
+      } else {
+        sources[c] = new Values(input.type());
+        shared.put(input, sources[c]);
+      }
+      columnInputs.add(input);
+      inputs.add(sources[c]);
     }
-    this.inputs = merges ? List.of(sources) : shared;
+    this.elements = arrayInput < 0 ? null : new Elements(sources[arrayInput]);
+  }
+
+  private static Values keyValues(Reduction.Key key, boolean merges) {
+    DataType type = key.valueType();
+    return merges && key.hasBuckets()
+        ? new Values(Buckets.typeOf(type))
+        : new Values(type, key.bucketWidth());
   }
 
   /// Returns a reducer to which rows can be [added][#add].
@@ -78,7 +111,7 @@ public abstract sealed class Reducer permits TopRows, GroupTable {
   /// @throws io.elanus.base.error.DbException PARAMETER_INVALID if there are too many groups
   public final void add(
       Function<Reduction.Input, List<Column>> columns, long @Nullable [] selected, int bound) {
-    List<List<Column>> chunks = distinctInputs.stream().map(columns).toList();
+    List<List<Column>> chunks = columnInputs.stream().map(columns).toList();
     // If the rows are in the opposite of the requested order, each would displace an earlier one.
     // Starting with the last ones prevents that.
     int tail = reduction.sortsRows() ? Math.max(0, bound - 2 * reduction.limit() - 256) : 0;
@@ -89,6 +122,8 @@ public abstract sealed class Reducer permits TopRows, GroupTable {
   private void addRange(List<List<Column>> chunks, long @Nullable [] selected, int from, int to) {
     int[] chunk = new int[inputs.size()];
     int[] chunkStart = new int[inputs.size()];
+    Column[] columns = new Column[inputs.size()];
+    int[] first = new int[inputs.size()];
     int start = nextSelected(selected, from, to);
     while (start < to) {
       WorkScope.checkCancelled();
@@ -97,14 +132,41 @@ public abstract sealed class Reducer permits TopRows, GroupTable {
         while (start - chunkStart[c] >= chunks.get(c).get(chunk[c]).rows()) {
           chunkStart[c] += chunks.get(c).get(chunk[c]++).rows();
         }
-        length = fit(chunks.get(c).get(chunk[c]), start - chunkStart[c], length);
+        columns[c] = chunks.get(c).get(chunk[c]);
+        first[c] = start - chunkStart[c];
+        length = fit(columns[c], first[c], length);
       }
       int size = listRows(selected, start, length);
-      for (int c = 0; c < chunk.length; c++) {
-        inputs.get(c).moveTo(chunks.get(c).get(chunk[c]), start - chunkStart[c], rows, size);
+      if (elements == null) {
+        moveTo(/* fromInput= */ 0, columns, first, rows, size);
+        addBlock(size);
+      } else {
+        elements.moveTo(columns[arrayInput], first[arrayInput], rows, size);
+        addElements(elements, columns, first);
       }
-      addBlock(size);
       start = nextSelected(selected, start + length, to);
+    }
+  }
+
+  /// Adds a copy of each row for each group that its elements lead to.
+  private void addElements(Elements from, Column[] columns, int[] first) {
+    GroupTable table = (GroupTable) this;
+    for (int count; (count = from.next()) > 0; ) {
+      WorkScope.checkCancelled();
+      moveTo(/* fromInput= */ 0, columns, first, from.owners, count);
+      int distinct = table.findDistinctGroups(from, count);
+      if (distinct > 0) {
+        moveTo(reduction.keys().size(), columns, first, from.owners, distinct);
+        table.accumulate(distinct);
+      }
+    }
+  }
+
+  private void moveTo(int fromInput, Column[] columns, int[] first, int[] newRows, int size) {
+    for (int c = fromInput; c < columns.length; c++) {
+      if (c != arrayInput) {
+        inputs.get(c).moveTo(columns[c], first[c], newRows, size);
+      }
     }
   }
 
@@ -112,7 +174,7 @@ public abstract sealed class Reducer permits TopRows, GroupTable {
   private static int fit(Column column, int first, int wanted) {
     int length = Math.min(wanted, column.rows() - first);
     while (length > 1
-        && column.type() == DataType.VARCHAR
+        && (column.type() == DataType.VARCHAR || column.type() == DataType.ARRAY)
         && Columns.dataBytes(column, first, first + length) > BLOCK_STRING_BYTES) {
       length /= 2;
     }

@@ -8,17 +8,52 @@ import java.util.stream.Stream;
 /// Reduces rows to the first ones in some order, or to groups. The result has a column for each of
 /// `keys`, followed by one for each of `measures`.
 ///
-/// @param keys the fields to sort or group by, which must be orderable
+/// @param keys the fields to sort or group by, which must be orderable. One key of a grouping may
+///   be an ARRAY. A row then belongs once to the group of each of its elements, and so to none if
+///   the array is empty or null.
 /// @param measures what to compute for each group; empty to sort rows
 /// @param limit the number of rows to keep, or the maximum number of groups; positive
 public record Reduction(List<Key> keys, List<Measure> measures, int limit) {
   /// A field and its order, which grouping ignores. Ties are broken by the next key.
   ///
   /// @param path a path in a JSON field; empty for the field itself
-  public record Key(FieldSchema field, List<String> path, boolean descending, boolean nullsFirst) {
+  /// @param bucketWidth 0 for the values themselves. Otherwise, each number is rounded down to a
+  ///   multiple of it. It must be whole if the numbers are integers.
+  public record Key(
+      FieldSchema field,
+      List<String> path,
+      boolean descending,
+      boolean nullsFirst,
+      double bucketWidth) {
+    /// Creates a key without buckets.
+    public Key(FieldSchema field, List<String> path, boolean descending, boolean nullsFirst) {
+      this(field, path, descending, nullsFirst, /* bucketWidth= */ 0);
+    }
+
     /// Creates an ascending key with nulls last.
     public Key(FieldSchema field) {
       this(field, List.of(), /* descending= */ false, /* nullsFirst= */ false);
+    }
+
+    /// Returns whether rows are grouped by the elements of an array.
+    public boolean unnests() {
+      return field.type() == DataType.ARRAY;
+    }
+
+    /// Returns whether rows are grouped by buckets of numbers.
+    public boolean hasBuckets() {
+      return bucketWidth != 0;
+    }
+
+    /// Returns the column that is read to group by this key.
+    public Input groupInput() {
+      return Input.of(field, path, hasBuckets() ? Encoding.NUMBER : Encoding.GROUP_KEY);
+    }
+
+    /// Returns the type of the values by which rows are grouped, before any rounding.
+    public DataType valueType() {
+      DataType type = unnests() ? field.arrayElement() : groupInput().type();
+      return type == DataType.STRING ? DataType.VARCHAR : type;
     }
   }
 
@@ -95,9 +130,12 @@ public record Reduction(List<Key> keys, List<Measure> measures, int limit) {
 
   /// Returns the input of each column of the result.
   public List<Input> inputs() {
-    Encoding ofKeys = sortsRows() ? Encoding.SORT_KEY : Encoding.GROUP_KEY;
     return Stream.concat(
-            keys.stream().map(key -> Input.of(key.field, key.path, ofKeys)),
+            keys.stream()
+                .map(key ->
+                    sortsRows()
+                        ? Input.of(key.field, key.path, Encoding.SORT_KEY)
+                        : key.groupInput()),
             measures.stream().map(Measure::input))
         .toList();
   }

@@ -4,7 +4,6 @@ import static io.elanus.base.bytes.ByteArrayViews.INT;
 import static io.elanus.base.bytes.ByteArrayViews.LONG;
 import static io.elanus.base.bytes.ByteArrayViews.SHORT;
 
-import io.elanus.base.bytes.LittleEndian;
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.work.WorkScope;
@@ -41,25 +40,40 @@ final class Values {
 
   final DataType type;
   final boolean isString;
+
+  /// The type of the column or of its elements, which differs from `type` only with buckets.
+  final DataType storedType;
+
+  private final @Nullable Buckets buckets;
+  private final RowBytes copy = new RowBytes();
   private long[] codes = {};
   private byte[] present = {};
-  private int[] offsets = {};
+
+  // Value `i` is at `data[starts[i]]`. If it is a string, it ends before `ends[i]`.
   private byte[] data = {};
+  private int[] starts = {};
+  private int[] ends = {};
 
   private @Nullable Column column;
   private int first;
-  private int base;
   private int[] rows = {};
   private int size;
   private boolean hasNulls;
   private boolean isLoaded;
 
   Values(DataType type) {
-    this.type = type;
+    this(type, /* bucketWidth= */ 0);
+  }
+
+  /// Creates values that are rounded down to multiples of `bucketWidth`, unless that is 0.
+  Values(DataType storedType, double bucketWidth) {
+    this.storedType = storedType;
+    this.buckets = bucketWidth == 0 ? null : new Buckets(storedType, bucketWidth);
+    this.type = buckets == null ? storedType : Buckets.typeOf(storedType);
     this.isString = type == DataType.VARCHAR;
   }
 
-  /// Makes value `i` that of row `newFirst + newRows[i]`, for `newSize` ascending rows.
+  /// Makes value `i` that of row `newFirst + newRows[i]`, for `newSize` rows that never descend.
   void moveTo(Column newColumn, int newFirst, int[] newRows, int newSize) {
     column = newColumn;
     first = newFirst;
@@ -82,6 +96,17 @@ final class Values {
     }
   }
 
+  /// Makes value `i` the element at `bytes[newStarts[i], newEnds[i])`. [#PADDING] must follow the
+  /// last.
+  void moveToElements(byte[] bytes, int[] newStarts, int[] newEnds, int newSize) {
+    data = bytes;
+    starts = newStarts;
+    ends = newEnds;
+    size = newSize;
+    encode();
+    isLoaded = true;
+  }
+
   boolean isNull(int i) {
     return hasNulls && present[i] == 0;
   }
@@ -101,58 +126,69 @@ final class Values {
   }
 
   private void load(Column from) {
-    int span = rows[size - 1] + 1;
-    if (codes.length < span) {
-      int capacity = Math.min(2 * span, BLOCK_ROWS);
-      WorkScope.reserve((long) (Long.BYTES + Integer.BYTES) * (capacity - codes.length));
-      codes = new long[capacity];
-      offsets = new int[isString ? capacity + 1 : 0];
+    copy.load(from, first, rows[size - 1] + 1);
+    data = copy.data();
+    if (starts.length < size) {
+      int capacity = Math.min(2 * size, BLOCK_ROWS);
+      WorkScope.reserve(2L * Integer.BYTES * (capacity - starts.length));
+      starts = new int[capacity];
+      ends = new int[isString ? capacity : 0];
     }
-    long start = from.dataOffsetAt(first);
-    int length = (int) (from.dataOffsetAt(first + span) - start);
-    if (data.length < length + PADDING) {
-      int capacity = Math.max(length + PADDING, 2 * data.length);
-      WorkScope.reserve(capacity - data.length);
-      data = new byte[capacity];
-    }
-    MemorySegment.copy(from.data(start, length), ValueLayout.JAVA_BYTE, 0, data, 0, length);
     if (isString) {
-      MemorySegment ends = Objects.requireNonNull(from.offsets());
-      MemorySegment.copy(ends, LittleEndian.INT, 4L * first, offsets, 0, span + 1);
-      base = offsets[0];
+      for (int i = 0; i < size; i++) {
+        starts[i] = copy.start(rows[i]);
+        ends[i] = copy.start(rows[i] + 1);
+      }
+    } else {
+      int width = storedType.widthBytes(/* dim= */ 0);
+      for (int i = 0; i < size; i++) {
+        starts[i] = width * rows[i];
+      }
     }
-    encode(data, rows, size);
+    encode();
     for (int i = 0; hasNulls && i < size; i++) {
       codes[i] &= -present[i];
     }
   }
 
+  private void encode() {
+    if (codes.length < size) {
+      int capacity = Math.min(2 * size, BLOCK_ROWS);
+      WorkScope.reserve((long) Long.BYTES * (capacity - codes.length));
+      codes = new long[capacity];
+    }
+    encode(data, starts, size);
+    if (buckets != null) {
+      buckets.round(codes, size);
+    }
+  }
+
   private void encode(byte[] in, int[] at, int count) {
     long[] out = codes;
-    switch (type.physicalType()) {
+    switch (storedType.physicalType()) {
       case INT64 -> {
         for (int i = 0; i < count; i++) {
-          out[i] = (long) LONG.get(in, 8 * at[i]);
+          out[i] = (long) LONG.get(in, at[i]);
         }
       }
       case INT32 -> {
         for (int i = 0; i < count; i++) {
-          out[i] = (int) INT.get(in, 4 * at[i]);
+          out[i] = (int) INT.get(in, at[i]);
         }
       }
       case INT16 -> {
         for (int i = 0; i < count; i++) {
-          out[i] = (short) SHORT.get(in, 2 * at[i]);
+          out[i] = (short) SHORT.get(in, at[i]);
         }
       }
       case FLOAT64 -> {
         for (int i = 0; i < count; i++) {
-          out[i] = codeOf(Double.longBitsToDouble((long) LONG.get(in, 8 * at[i])));
+          out[i] = codeOf(Double.longBitsToDouble((long) LONG.get(in, at[i])));
         }
       }
       case FLOAT32 -> {
         for (int i = 0; i < count; i++) {
-          out[i] = codeOf(Float.intBitsToFloat((int) INT.get(in, 4 * at[i])));
+          out[i] = codeOf(Float.intBitsToFloat((int) INT.get(in, at[i])));
         }
       }
       case BYTES -> {
@@ -169,7 +205,7 @@ final class Values {
   }
 
   /// Orders NaN last. Adding zero turns -0.0 into 0.0, because filters find them equal.
-  private static long codeOf(double value) {
+  static long codeOf(double value) {
     long bits = Double.doubleToLongBits(value + 0.0);
     return bits ^ (bits >> 63 >>> 1);
   }
@@ -180,11 +216,11 @@ final class Values {
   }
 
   private int start(int i) {
-    return offsets[rows[i]] - base;
+    return starts[i];
   }
 
   private int end(int i) {
-    return offsets[rows[i] + 1] - base;
+    return ends[i];
   }
 
   /// Returns up to eight bytes of `data[from, to)`, big-endian and padded with zeros.

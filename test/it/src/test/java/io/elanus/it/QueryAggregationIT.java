@@ -6,6 +6,7 @@ import com.google.gson.Gson;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import io.elanus.base.random.Rng;
+import io.elanus.it.support.FacetModel;
 import io.elanus.it.support.RestClient;
 import io.elanus.server.embedded.Elanus;
 import io.elanus.testkit.BackgroundWork;
@@ -132,6 +133,31 @@ class QueryAggregationIT {
     rest.compact("c");
     background.awaitIdle();
     compare("compacted");
+  }
+
+  @Test
+  void facetsMatchModel() {
+    new FacetModel(rng, rest).run(background);
+
+    // The filter of a bucket finds its rows, and buckets sort as numbers.
+    String bucket = "bucket(weight, 0.1)";
+    Map<String, Object> buckets =
+        Map.of(
+            "collectionName",
+            FacetModel.NAME,
+            "filter",
+            "weight >= 0.7",
+            "limit",
+            1,
+            "groupByFields",
+            List.of(bucket));
+    Map<String, Object> range =
+        Map.of("collectionName", FacetModel.NAME, "filter", "0.7 <= weight < 0.8");
+    assertThat(query(buckets, "orderByFields", List.of(bucket + ":asc"), bucket, "count(*)"))
+        .containsExactly("0.7 " + query(range, "groupByFields", List.of(), "count(*)").getFirst());
+    String two =
+        "{'collectionName':'facets','groupByFields':['tags','sizes'],'outputFields':['count(*)']}";
+    assertThat(rest.post("entities/query", two).toString()).contains("only one array");
   }
 
   private void compare(String state) {

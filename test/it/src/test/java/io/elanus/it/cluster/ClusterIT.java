@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.random.Rng;
 import io.elanus.it.cluster.ProcessCluster.Member;
+import io.elanus.it.support.FacetModel;
 import io.elanus.it.support.RestClient;
 import io.elanus.it.support.SelectiveFilterModel;
 import io.elanus.testkit.BackgroundWork;
@@ -181,6 +182,15 @@ class ClusterIT {
     try (RestClient rest = new RestClient(baseUri.replace("/v2/vectordb/", ""))) {
       new SelectiveFilterModel(new Rng(85)).run(rest, background);
       rest.postOk("collections/drop", "{'collectionName':'selective'}");
+    }
+  }
+
+  @Test
+  void facetsMatchModel() throws Exception {
+    BackgroundWork background = new BackgroundWork(awaitLeader().managementPort());
+    try (RestClient rest = new RestClient(baseUri.replace("/v2/vectordb/", ""))) {
+      new FacetModel(new Rng(2), rest).run(background);
+      rest.postOk("collections/drop", "{'collectionName':'facets'}");
     }
   }
 

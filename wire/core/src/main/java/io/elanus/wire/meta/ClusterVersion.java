@@ -23,7 +23,10 @@ public final class ClusterVersion {
   /// The first version in which a new field adopts the values of the dynamic key with its name.
   public static final int ADOPTED_KEYS = 9;
 
-  public static final int LATEST = 9;
+  /// From this version on, shards group rows by the elements of arrays and by buckets of numbers.
+  public static final int FACETS = 10;
+
+  public static final int LATEST = 10;
 
   /// The version to which tests upgrade. It has the formats of [#LATEST], and its number is so high
   /// that no release will take its data for its own.

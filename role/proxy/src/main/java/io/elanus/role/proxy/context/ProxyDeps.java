@@ -8,6 +8,7 @@ import io.elanus.base.loop.LoopThread;
 import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.cache.ClusterVersionCache;
 import io.elanus.role.proxy.cache.CollectionCache;
 import io.elanus.role.proxy.cache.RouteCache;
 import io.elanus.role.proxy.consistency.GuaranteeTs;
@@ -41,8 +42,9 @@ public record ProxyDeps(
 
   private static final long INLINE_BYTES = 1 << 20;
 
-  /// The metadata caches, which the coordinator invalidates after a DDL.
-  public record Caches(CollectionCache collections, RouteCache routes) {}
+  /// The metadata caches. The coordinator invalidates `collections` and `routes` after a DDL.
+  public record Caches(
+      CollectionCache collections, RouteCache routes, ClusterVersionCache version) {}
 
   /// Fails with PARAMETER_INVALID while `collection` has an unfinished import or restore.
   public CompletableFuture<Void> requireNoJobs(CallContext context, CachedCollection collection) {

@@ -16,6 +16,7 @@ import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.api.SampledRecall;
 import io.elanus.role.proxy.api.SlowQuery;
+import io.elanus.role.proxy.cache.ClusterVersionCache;
 import io.elanus.role.proxy.cache.CollectionCache;
 import io.elanus.role.proxy.cache.LookupLimiter;
 import io.elanus.role.proxy.cache.RouteCache;
@@ -202,7 +203,8 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
             lookups.limit(QueryCoordService.class, services.query()),
             lookups.limit(DataCoordService.class, services.data()),
             clock,
-            metrics.staleRoutes()::increment));
+            metrics.staleRoutes()::increment),
+        new ClusterVersionCache(lookups.limit(CatalogService.class, services.catalog())));
   }
 
   /// Returns the API to serve to clients, which authorizes every call if authorization is enabled.

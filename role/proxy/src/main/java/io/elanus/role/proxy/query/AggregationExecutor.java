@@ -26,6 +26,7 @@ import io.elanus.role.proxy.read.TimestampOptions;
 import io.elanus.role.proxy.reduce.Aggregation;
 import io.elanus.role.proxy.reduce.RankedRows;
 import io.elanus.role.proxy.reduce.RowOrder;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.OutputLimit;
 import io.elanus.wire.service.QueryCoordService;
@@ -248,8 +249,15 @@ final class AggregationExecutor {
             source.collection.primaryKey(),
             deps.config().requests().maxGroups());
     Reduction reduction = aggregation.reduction();
+    CompletableFuture<Void> supported =
+        plan.hasFacets()
+            ? deps.caches()
+                .version()
+                .require(context, ClusterVersion.FACETS, "grouping by an array or a bucket")
+            : CompletableFuture.completedFuture(null);
     // Shards may decline to sort, but never to group.
-    return pushDown(context, source, reduction)
+    return supported
+        .thenCompose(_ -> pushDown(context, source, reduction))
         .thenCompose(snapshot ->
             merge(snapshot, reduction)
                 .thenApply(Optional::orElseThrow)

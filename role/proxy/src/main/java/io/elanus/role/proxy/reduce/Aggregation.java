@@ -8,7 +8,6 @@ import io.elanus.base.reduce.Reduction.Measure;
 import io.elanus.base.reduce.Reduction.Operator;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.engine.expr.tree.FieldRef;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -52,20 +51,14 @@ public final class Aggregation {
   ///
   /// @param rowKey a field without nulls that identifies and orders the rows
   public Aggregation(
-      List<FieldRef> groupBy, Collection<Metric> metrics, FieldSchema rowKey, int maxGroups) {
+      List<Reduction.Key> groupBy, Collection<Metric> metrics, FieldSchema rowKey, int maxGroups) {
     this.rowKey = rowKey;
     Set<Measure> measures = new LinkedHashSet<>();
     metrics.forEach(metric -> measures.addAll(measuresOf(metric)));
     if (!groupBy.isEmpty()) {
       measures.add(new Measure(Operator.MIN, rowKey));
     }
-    List<Reduction.Key> keys =
-        groupBy.stream()
-            .map(by ->
-                new Reduction.Key(
-                    by.field(), by.path(), /* descending= */ false, /* nullsFirst= */ false))
-            .toList();
-    this.reduction = new Reduction(keys, List.copyOf(measures), maxGroups);
+    this.reduction = new Reduction(groupBy, List.copyOf(measures), maxGroups);
   }
 
   public Reduction reduction() {

@@ -13,7 +13,6 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.work.WorkScope;
 import io.elanus.common.ingest.NamedColumn;
-import io.elanus.engine.expr.tree.FieldRef;
 import io.elanus.role.proxy.api.Bucket;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -133,7 +132,10 @@ public final class BucketTree {
     wanted.add(COUNT);
     Aggregation aggregation =
         new Aggregation(
-            level.fields.stream().map(FieldRef::new).toList(), wanted, RANK, Integer.MAX_VALUE);
+            level.fields.stream().map(Reduction.Key::new).toList(),
+            wanted,
+            RANK,
+            Integer.MAX_VALUE);
     List<Column> groups = reduce(aggregation.reduction(), rows);
     List<Column> values = groups.subList(0, level.fields.size());
     Column counts = aggregation.apply(COUNT, groups);

@@ -91,8 +91,8 @@ public final class RequestParams {
   }
 
   /// Returns the distinct, non-blank elements of a comma-separated list, without surrounding
-  /// whitespace. A comma within quotes, as in a JSON path, separates nothing. Reads do work for
-  /// each element and row, so the list is bounded.
+  /// whitespace. A comma within quotes or parentheses, as in a JSON path or `bucket(a, 1)`,
+  /// separates nothing. Reads do work for each element and row, so the list is bounded.
   ///
   /// @throws DbException PARAMETER_INVALID if there are more than 1,024
   public static List<String> getList(Map<String, String> params, String key) {
@@ -117,11 +117,13 @@ public final class RequestParams {
 
   private static int endOfElement(String list, int from) {
     char quote = 0;
+    int depth = 0;
     int at = from;
-    while (at < list.length() && (quote != 0 || list.charAt(at) != ',')) {
+    while (at < list.length() && (quote != 0 || depth > 0 || list.charAt(at) != ',')) {
       char c = list.charAt(at++);
       if (quote == 0) {
         quote = c == '"' || c == '\'' ? c : 0;
+        depth += c == '(' ? 1 : c == ')' ? -1 : 0;
       } else if (c == quote) {
         quote = 0;
       } else if (c == '\\') {

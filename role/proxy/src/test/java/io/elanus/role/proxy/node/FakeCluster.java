@@ -31,6 +31,7 @@ import io.elanus.testkit.TestThreads;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.message.WriteHeader;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.meta.IndexMeta;
@@ -151,6 +152,8 @@ public final class FakeCluster {
 
   /// The clock time until which the collection is reported as loading.
   public long loadingUntilNanos;
+
+  public int clusterVersion = ClusterVersion.LATEST;
 
   /// Computes the response of a shard to a read.
   public Function<ReadRequest, ReadResponse> reader = FakeCluster::emptyResponse;
@@ -480,6 +483,12 @@ public final class FakeCluster {
   }
 
   private final class Catalog extends EmptyCatalog {
+    @Override
+    public CompletableFuture<VersionStatus> version(CallContext context, FindVersion request) {
+      return CompletableFuture.completedFuture(
+          new VersionStatus(clusterVersion, ClusterVersion.LATEST, List.of()));
+    }
+
     @Override
     public CompletableFuture<CollectionView> collection(
         CallContext context, FindCollection request) {

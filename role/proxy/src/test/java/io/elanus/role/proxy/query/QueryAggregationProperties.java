@@ -23,6 +23,7 @@ import io.elanus.role.proxy.api.QueryResponse;
 import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.role.proxy.node.FakeCluster;
 import io.elanus.testkit.Seeds;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
@@ -324,6 +325,31 @@ class QueryAggregationProperties {
         Map.of("group_by_fields", "s", "order_by_fields", "n", "limit", "1"),
         "ORDER BY field 'n' is not valid",
         "s");
+  }
+
+  @Test
+  void rejectsInvalidBuckets() {
+    for (String width : List.of("", ",", ", 0", ", -1", ", NaN", ", 1e99", ", 1f", ", n", ", .")) {
+      assertRejected(
+          Map.of("group_by_fields", "bucket(d" + width + ")"), "and a width", "count(*)");
+    }
+    assertRejected(Map.of("group_by_fields", "bucket(n, 2.5)"), "a whole width", "count(*)");
+    assertRejected(Map.of("group_by_fields", "bucket(s, 2)"), "needs numbers", "count(*)");
+    assertRejected(Map.of("group_by_fields", "bucket(x, 2)"), "field x not exist", "count(*)");
+  }
+
+  /// An older node would ignore the width, and return a group for each value.
+  @Test
+  void sendsBucketsToShardsOnlyAfterTheUpgrade() {
+    Fixture fixture = new Fixture(new Rng(1));
+    Map<String, String> params = Map.of("group_by_fields", "bucket(d, 100)");
+    fixture.cluster.clusterVersion = ClusterVersion.FACETS - 1;
+    assertThatThrownBy(() -> fixture.query(params, "count(*)"))
+        .hasMessageContaining("elanus upgrade");
+
+    fixture.cluster.clusterVersion = ClusterVersion.FACETS;
+    assertThat(fixture.query(params, "count(*)").columns().getFirst().column().longAt(0))
+        .isEqualTo(fixture.rows.size());
   }
 
   /// Guards against catastrophic backtracking on whitespace in the aggregate pattern.
