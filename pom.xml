@@ -30,6 +30,7 @@
     <module>engine/index</module>
     <module>engine/storage</module>
     <module>engine/log</module>
+    <module>common/upgrade</module>
     <module>engine/model</module>
     <module>engine/documents</module>
     <module>common/inference</module>

@@ -226,11 +226,13 @@ stage_connectors() {
   "$work/connectors-3/bin/python" -m pytest -q test/connectors/test_pymilvus_3.py test/connectors/test_java.py
 }
 
-## Long: a rolling upgrade to a cluster version that only tests have, and a rollback
+## Long: a rolling upgrade to a cluster version that only tests have, and a rollback; the data of earlier builds
 stage_upgrade() {
   prepare_server
   install_kafka
   run_python 3 test/scripts/rolling_restart.py --seed "${SEED:-1}" --upgrade
+  use_quick_compiler
+  run_python 3 test/scripts/old_builds.py
 }
 
 ## Long: clusters under load with lost responses, sick processes and outages

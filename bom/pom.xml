@@ -29,6 +29,7 @@
       <dependency><groupId>io.elanus</groupId><artifactId>elanus-wire-proto</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.elanus</groupId><artifactId>elanus-wire</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.elanus</groupId><artifactId>elanus-common-ingest</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.elanus</groupId><artifactId>elanus-common-upgrade</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-text</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-model</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.elanus</groupId><artifactId>elanus-common-inference</artifactId><version>${project.version}</version></dependency>

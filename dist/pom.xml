@@ -20,6 +20,7 @@
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-server</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-cli</artifactId></dependency>
+    <dependency><groupId>io.elanus</groupId><artifactId>elanus-common-upgrade</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-adapter-etcd</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-adapter-kafka</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-adapter-s3</artifactId></dependency>

@@ -18,6 +18,7 @@
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-text</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-segment</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-common-inference</artifactId></dependency>
+    <dependency><groupId>io.elanus</groupId><artifactId>elanus-common-upgrade</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-role-coord</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-role-streaming</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-role-query</artifactId></dependency>

@@ -16,6 +16,7 @@
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-wire</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-common-ingest</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-storage</artifactId></dependency>
+    <dependency><groupId>io.elanus</groupId><artifactId>elanus-common-upgrade</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId></dependency>
   </dependencies>

@@ -18,6 +18,7 @@
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-storage</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-log</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-segment</artifactId></dependency>
+    <dependency><groupId>io.elanus</groupId><artifactId>elanus-common-upgrade</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId></dependency>
     <dependency><groupId>com.dynatrace.hash4j</groupId><artifactId>hash4j</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>

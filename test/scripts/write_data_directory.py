@@ -59,9 +59,9 @@ VECTORS = {
 class RecordingServer(Server):
     """A standalone server, and the reads that were recorded from it."""
 
-    def __init__(self, launcher, directory):
+    def __init__(self, launcher, directory, **options):
         super().__init__(directory / "data", directory / "server.log", [f"{key}={value}" for key, value in SETTINGS.items()],
-                         launcher=launcher)
+                         launcher=launcher, **options)
         self.reads = []
 
     def call(self, route, user=ROOT, key="", **body):

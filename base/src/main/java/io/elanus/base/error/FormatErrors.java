@@ -21,19 +21,16 @@ public final class FormatErrors {
             + "; start it with the newer version that wrote it");
   }
 
-  /// Like [#versionTooNew], for data below the minimum cluster version.
+  /// Like [#versionTooNew], for data that must be converted before it can be used.
   ///
   /// @param data names the data, as the subject of a sentence
-  /// @param access an instruction that makes the development build serve the data
-  public static DbException tooOld(String data, String access) {
+  /// @param remedy an instruction that leads to the conversion
+  public static DbException tooOld(String data, String remedy) {
     return DbException.withExactMessage(
         ErrorCode.OPERATION_UNSUPPORTED,
         data
-            + " was written by a development build, in a format that this version cannot read."
-            + " Nothing was changed. To keep the rows, "
-            + access
-            + ", and run 'elanus export COLLECTION' for each collection. Then start this version on"
-            + " empty storage, and run 'elanus import COLLECTION.parquet --collection COLLECTION';"
-            + " see docs/guides/deployment.md#data-of-development-builds");
+            + " has the format of an earlier build. Nothing was changed. To convert it, "
+            + remedy
+            + "; see docs/guides/deployment.md#conversion-of-earlier-formats");
   }
 }

@@ -7,6 +7,8 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.terminal.Progress;
 import io.elanus.cli.terminal.Terminal;
+import io.elanus.common.upgrade.ConvertingStore;
+import io.elanus.common.upgrade.OldRecords;
 import io.elanus.engine.segment.format.ChecksumVerifier;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
@@ -39,7 +41,7 @@ public final class BackupRepository {
 
   /// Opens the repository in `store`, which the caller closes.
   public BackupRepository(ObjectStore store) {
-    this.store = store;
+    this.store = new ConvertingStore(store);
   }
 
   ObjectStore store() {
@@ -169,13 +171,12 @@ public final class BackupRepository {
 
   static BackupManifest parse(byte[] json) {
     int version = WireJson.read(json, Header.class).version();
-    if (version < ClusterVersion.MINIMUM) {
-      throw FormatErrors.tooOld("the backup", "restore it into an empty server of that build");
-    }
     if (version > ClusterVersion.LATEST) {
       throw FormatErrors.versionTooNew("the backup", version, ClusterVersion.LATEST);
     }
-    return WireJson.read(json, BackupManifest.class);
+    return WireJson.read(
+        version < ClusterVersion.MINIMUM ? OldRecords.backupManifest(json) : json,
+        BackupManifest.class);
   }
 
   /// Throws unless all files of a backup are intact.

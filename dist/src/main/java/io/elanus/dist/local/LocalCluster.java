@@ -1,8 +1,6 @@
 package io.elanus.dist.local;
 
 import io.elanus.base.config.ConfigBinder;
-import io.elanus.base.error.DbException;
-import io.elanus.base.error.FormatErrors;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.dist.local.Supervisor.Child;
@@ -10,11 +8,9 @@ import io.elanus.server.config.ServerConfig;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.storage.LinkCheck;
 import io.elanus.server.storage.PrivateDirectory;
-import io.elanus.wire.meta.ClusterVersion;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -34,7 +30,6 @@ import tools.jackson.databind.json.JsonMapper;
 /// [#close] is thread-safe, and makes [#start] and [#supervise] throw `CancellationException`.
 /// Those two must be called by one thread, whose end kills the processes.
 public final class LocalCluster implements AutoCloseable {
-  /// Contains the minimum cluster version of the build that created the metadata store.
   private static final String LOCK_FILE = "cluster.lock";
 
   private static final String PROCESS_FILE = "processes.json";
@@ -78,11 +73,7 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   private static void checkDirectory(Path data) throws StartupException, IOException {
-    if (!Files.exists(data)) {
-      return;
-    }
-    if (Files.exists(data.resolve(LOCK_FILE))) {
-      rejectOldFormat(data);
+    if (!Files.exists(data) || Files.exists(data.resolve(LOCK_FILE))) {
       return;
     }
     try (Stream<Path> entries = Files.isDirectory(data) ? Files.list(data) : Stream.of(data)) {
@@ -91,17 +82,6 @@ public final class LocalCluster implements AutoCloseable {
             data + " is not empty and does not hold a local cluster; choose another with --data",
             null);
       }
-    }
-  }
-
-  /// The roles would refuse the data too, but only after etcd has rewritten its files.
-  private static void rejectOldFormat(Path data) throws StartupException, IOException {
-    String text = Files.readString(data.resolve(LOCK_FILE), StandardCharsets.ISO_8859_1).strip();
-    int version = text.matches("[0-9]{1,9}") ? Integer.parseInt(text) : 0;
-    if (version < ClusterVersion.MINIMUM && Stores.haveData(data)) {
-      DbException error = FormatErrors.tooOld("the cluster in " + data, "start that build on it");
-      throw new StartupException(
-          error.getMessage() + ". To start empty, choose another directory with --data", error);
     }
   }
 
@@ -143,10 +123,6 @@ public final class LocalCluster implements AutoCloseable {
           null);
     }
     lock = file;
-    if (!Stores.haveData(spec.data())) {
-      file.write(StandardCharsets.US_ASCII.encode(ClusterVersion.MINIMUM + "\n"));
-      file.force(/* metaData= */ true);
-    }
   }
 
   private void start(List<Service> services, Deadline deadline)

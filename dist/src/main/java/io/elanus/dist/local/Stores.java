@@ -86,12 +86,6 @@ final class Stores {
         -1);
   }
 
-  /// Returns whether etcd or an S3 server has been started on `data`. Either may have been lost.
-  static boolean haveData(Path data) {
-    return Files.exists(data.resolve("etcd"))
-        || S3_SERVERS.stream().anyMatch(server -> Files.exists(data.resolve(server.executable())));
-  }
-
   /// The two servers cannot read each other's files, so a data directory stays with its first one.
   private static Program chooseS3Server(Path data, Map<String, String> environment)
       throws StartupException {

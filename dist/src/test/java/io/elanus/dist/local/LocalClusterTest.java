@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elanus.base.config.Settings;
 import io.elanus.base.time.SystemClock;
 import io.elanus.server.config.StartupException;
-import io.elanus.wire.meta.ClusterVersion;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -88,7 +87,7 @@ class LocalClusterTest {
   @Test
   void requiresTheS3ServerThatWroteTheData() throws IOException {
     Files.createDirectories(data().resolve("versitygw"));
-    Files.writeString(data().resolve("cluster.lock"), ClusterVersion.MINIMUM + "\n");
+    Files.createFile(data().resolve("cluster.lock"));
 
     assertRejected("versitygw is not on the PATH");
   }
@@ -107,22 +106,6 @@ class LocalClusterTest {
     Files.createFile(Files.createDirectory(data()).resolve("FORMAT"));
 
     assertRejected("not empty", "--data");
-  }
-
-  @Test
-  void rejectsTheClusterOfADevelopmentBuild() throws IOException {
-    Files.createDirectories(data().resolve("etcd"));
-    Files.createFile(data().resolve("cluster.lock"));
-
-    assertRejected("development build", "elanus export");
-  }
-
-  @Test
-  void rejectsTheBucketOfADevelopmentBuildWithoutItsEtcd() throws IOException {
-    Files.createDirectories(data().resolve("versitygw"));
-    Files.createFile(data().resolve("cluster.lock"));
-
-    assertRejected("development build", "elanus export");
   }
 
   @Test

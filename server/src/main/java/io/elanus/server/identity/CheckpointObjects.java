@@ -145,7 +145,8 @@ record CheckpointObjects(ObjectStore objects) {
     int version = in.u8();
     if (version < VERSION) {
       throw FormatErrors.tooOld(
-          "the object store", "start that build on it, after its 'elanus recover' if etcd is lost");
+          "the metadata checkpoint",
+          "run 'elanus recover' with that build, and then start this version");
     }
     if (version > VERSION) {
       throw DbException.withExactMessage(

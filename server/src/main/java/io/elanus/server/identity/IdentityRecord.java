@@ -34,7 +34,8 @@ record IdentityRecord(long id, long generation, long confirmed, boolean keepsOrp
   /// Like [#of], for the value of the entry.
   static IdentityRecord decode(byte[] value) {
     if (WireJson.read(value, Header.class).version() < ClusterVersion.MINIMUM) {
-      throw FormatErrors.tooOld("the metadata", "start that build on the same stores");
+      throw FormatErrors.tooOld(
+          "the metadata", "stop all processes and start those of this version");
     }
     return WireJson.read(value, IdentityRecord.class);
   }

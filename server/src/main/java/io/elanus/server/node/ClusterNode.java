@@ -1,13 +1,18 @@
 package io.elanus.server.node;
 
 import io.elanus.base.config.Settings;
+import io.elanus.base.error.DbException;
 import io.elanus.base.fs.DiskBudget;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.trace.Tracer;
+import io.elanus.common.upgrade.ClusterConversion;
+import io.elanus.common.upgrade.Conversion;
 import io.elanus.engine.storage.cache.BlockCache;
+import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
+import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.server.cluster.ReplicaReadiness;
 import io.elanus.server.cluster.Role;
@@ -42,6 +47,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -58,6 +64,10 @@ import org.slf4j.LoggerFactory;
 public final class ClusterNode extends ServerNode {
   private static final Logger log = LoggerFactory.getLogger(ClusterNode.class);
   private static final int CONNECT_ATTEMPTS = 4;
+
+  /// The time that an operator has to stop the old processes, and to start a coordinator.
+  private static final Duration CONVERSION_PATIENCE = Duration.ofMinutes(1);
+
   private static final long LEAVE_TIMEOUT_SECONDS = 1;
 
   /// The time allowed for winning the election before a coordinator runs the [StandbyWarmup].
@@ -203,15 +213,29 @@ public final class ClusterNode extends ServerNode {
     return failure.copy();
   }
 
-  /// Precedes the first write, so that unsupported stores stay as they are.
+  /// Converts stores of an earlier format. It precedes the first write, so that those of a newer
+  /// one stay as they are.
   private void checkFormats(StorageBackends storage) throws StartupException {
-    int maxVersion = settings.cluster().maxVersion();
+    MetaStore meta = storage.meta();
     // On a busy machine, a new JVM can take longer to connect than one request may last.
-    CompletableFuture<Void> read = FormatCheck.verifyVersion(storage.meta(), maxVersion);
+    CompletableFuture<Optional<KeyValue>> read = meta.get(FencedStore.TERM_KEY);
     for (int attempt = 1; attempt < CONNECT_ATTEMPTS; attempt++) {
-      read = read.exceptionallyCompose(_ -> FormatCheck.verifyVersion(storage.meta(), maxVersion));
+      read = read.exceptionallyCompose(_ -> meta.get(FencedStore.TERM_KEY));
     }
     await(read, "the metadata store");
+    var channels = settings.coord().channels();
+    Conversion conversion =
+        storage.conversion(
+            runtime.threads(), runtime.rng(), channels.prefix(), channels.clusterPrefix());
+    try {
+      new ClusterConversion(conversion, runtime.threads())
+          .run(
+              roles.contains(Role.COORDINATOR),
+              settings.cluster().sessionTtl().plus(CONVERSION_PATIENCE));
+    } catch (DbException e) {
+      throw new StartupException(String.valueOf(e.getMessage()), e);
+    }
+    await(FormatCheck.verifyVersion(meta, settings.cluster().maxVersion()), "the metadata store");
   }
 
   @Override

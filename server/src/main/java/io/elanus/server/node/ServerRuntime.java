@@ -254,6 +254,10 @@ final class ServerRuntime implements AutoCloseable {
         threads(), rng, faults, metrics(), tracer, memory, peers, UnaryOperator.identity(), usage);
   }
 
+  Rng rng() {
+    return rng;
+  }
+
   UsageLedger usage() {
     return usage;
   }

@@ -17,6 +17,7 @@ import io.elanus.server.status.DutyMonitor;
 import io.elanus.server.status.NodeReporter;
 import io.elanus.server.status.NodeStatus;
 import io.elanus.server.storage.DataDirectory;
+import io.elanus.server.storage.DirectoryConversion;
 import io.elanus.server.storage.DiskSpace;
 import io.elanus.server.storage.OpenStorageBackends;
 import io.elanus.server.storage.PrivateDirectory;
@@ -183,9 +184,19 @@ public final class StandaloneNode extends ServerNode {
     StorageMonitor monitor = runtime.storageMonitor();
     runtime.memory().spillTo(directory.spill());
     DiskSpace.registerMeters(runtime.metrics(), "data", directory.root());
+    var channels = settings.coord().channels();
+    DirectoryConversion conversion =
+        new DirectoryConversion(
+            directory,
+            runtime.threads(),
+            runtime.rng(),
+            channels.prefix(),
+            channels.clusterPrefix());
+    conversion.prepare();
     OpenStorageBackends storage =
         runtime.register(
             OpenStorageBackends.embedded(directory, runtime.threads(), config, monitor));
+    conversion.complete(storage);
     DiskBudget budget = storage.objects().disk();
     Runnable check =
         () -> {

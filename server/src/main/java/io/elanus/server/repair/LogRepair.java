@@ -3,6 +3,7 @@ package io.elanus.server.repair;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.random.Rng;
+import io.elanus.common.upgrade.OldMessages;
 import io.elanus.engine.log.Gap;
 import io.elanus.engine.log.WalRecord;
 import io.elanus.engine.log.embedded.LogSalvage;
@@ -14,7 +15,6 @@ import io.elanus.server.identity.Reconciliation.Replayed;
 import io.elanus.server.repair.channel.ChannelReplay;
 import io.elanus.server.repair.channel.ShardRepair;
 import io.elanus.server.repair.channel.StoredCatalog;
-import io.elanus.wire.message.MessageCodec;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -92,7 +92,7 @@ final class LogRepair implements LogSalvage.Editor {
       pending.add(record);
       int limit = record.offset() + record.length();
       WalUnit unit =
-          assembler.next(MessageCodec.decode(record.buffer(), record.offset(), limit), record.id());
+          assembler.next(OldMessages.decode(record.buffer(), record.offset(), limit), record.id());
       if (unit != null && replay.keep(unit)) {
         pending.removeIf(each -> unit.first().isAfter(each.id()));
         fillTo(unit.first().value());

@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FormatErrors;
 import io.elanus.base.fs.LocalDirectory;
+import io.elanus.common.upgrade.Conversion;
 import io.elanus.server.config.StartupException;
 import io.elanus.wire.meta.ClusterVersion;
 import java.io.IOException;
@@ -60,8 +61,8 @@ public final class DataDirectory implements AutoCloseable {
 
   /// Creates the directory if necessary, locks it and checks its format version.
   ///
-  /// @throws StartupException if it is locked, unwritable, of an unsupported format, contains
-  ///   unrelated files or fails the [LinkCheck]
+  /// @throws StartupException if it is locked, unwritable, of a newer format, contains unrelated
+  ///   files or fails the [LinkCheck]
   public static synchronized DataDirectory open(Path root) throws StartupException {
     try {
       PrivateDirectory.create(root);
@@ -76,7 +77,6 @@ public final class DataDirectory implements AutoCloseable {
     try {
       rejectForeignDirectory(root); // Before the lock file is left in it.
       rejectLinks(root);
-      rejectOldFormat(root);
       lockFile = root.toRealPath().resolve("LOCK");
       locks.values().removeIf(held -> !held.isValid());
       if (locks.containsKey(lockFile) && Files.exists(lockFile)) {
@@ -96,10 +96,19 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /// Like [#open], but rejects a directory that no server has used.
+  /// Like [#open], but rejects a directory that no server has used, or that a server must convert.
   public static DataDirectory openExisting(Path root) throws StartupException {
     if (!Files.exists(root.resolve("FORMAT"))) {
       throw new StartupException(root + " is not a data directory: it has no file FORMAT", null);
+    }
+    try {
+      if (readFormat(root) < ClusterVersion.MINIMUM
+          || Files.exists(root.resolve("objects").resolve(Conversion.PLAN))) {
+        DbException error = FormatErrors.tooOld("data directory " + root, "start the server on it");
+        throw new StartupException(String.valueOf(error.getMessage()), error);
+      }
+    } catch (IOException e) {
+      throw unwritable(root, e);
     }
     return open(root);
   }
@@ -135,6 +144,11 @@ public final class DataDirectory implements AutoCloseable {
         null);
   }
 
+  /// Returns whether the directory needs a [DirectoryConversion].
+  synchronized boolean hasOldFormat() {
+    return format < ClusterVersion.MINIMUM;
+  }
+
   /// Makes the builds that do not support `version` refuse the directory. Throws IO_FAILED on
   /// failure.
   synchronized void raiseFormat(int version) {
@@ -162,15 +176,6 @@ public final class DataDirectory implements AutoCloseable {
         StandardOpenOption.SYNC);
     Files.move(temporary, root.resolve("FORMAT"), StandardCopyOption.ATOMIC_MOVE);
     LocalDirectory.force(root);
-  }
-
-  /// Precedes the lock, so that the directory stays exactly as it is.
-  private static void rejectOldFormat(Path root) throws IOException, StartupException {
-    if (Files.exists(root.resolve("FORMAT")) && readFormat(root) < ClusterVersion.MINIMUM) {
-      DbException error = FormatErrors.tooOld("data directory " + root, "start that build on it");
-      throw new StartupException(
-          error.getMessage() + ". To start empty, choose another directory with --data", error);
-    }
   }
 
   private static int checkFormat(Path root) throws StartupException {

@@ -1,8 +1,13 @@
 package io.elanus.server.storage;
 
+import io.elanus.base.loop.Threads;
+import io.elanus.base.random.Rng;
+import io.elanus.common.upgrade.Conversion;
 import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.segment.format.ChecksumVerifier;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.engine.storage.object.ObjectVerifier;
 import io.elanus.server.transport.CertificateMeters;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -34,6 +39,22 @@ public interface StorageBackends extends AutoCloseable {
   /// @param cacheName distinguishes the cache from those of processes with other roles
   default ObjectStore cachedObjects(String cacheName) {
     return objects();
+  }
+
+  /// Returns the conversion of these stores from an earlier format. Does not connect to the WAL or
+  /// the object store.
+  ///
+  /// @param channelPrefix the common prefix of the PChannel names
+  /// @param clusterId the name of the deployment in a replication topology
+  default Conversion conversion(Threads threads, Rng rng, String channelPrefix, String clusterId) {
+    ObjectVerifier verifier =
+        (format, path, expected, onRead) ->
+            new ChecksumVerifier(objects()).verify(format, path, expected, onRead);
+    return new Conversion(
+        new Conversion.Stores(
+            meta(), () -> wal().identity(channelPrefix), this::objects, verifier, clusterId),
+        threads.blocking("store/conversion"),
+        rng);
   }
 
   /// Returns the action that records the cluster version outside the stores.

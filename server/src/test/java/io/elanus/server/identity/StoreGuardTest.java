@@ -381,7 +381,7 @@ final class StoreGuardTest {
     put(IdentityRecord.KEY, json.replace('\'', '"'));
 
     assertThatThrownBy(() -> start("elanus.storage.forceStart"))
-        .hasMessageContainingAll("development build", "elanus export");
+        .hasMessageContainingAll("an earlier build", "stop all processes");
     assertThat(threads.await(meta.get(IdentityRecord.KEY)).orElseThrow().modRevision())
         .isEqualTo(threads.await(meta.range(KeyRange.ALL)).revision());
     assertThat(objects.list("")).isEmpty();
@@ -401,7 +401,7 @@ final class StoreGuardTest {
   }
 
   @Test
-  void refusesTheBucketOfADevelopmentBuildWithoutItsMetadata() throws IOException {
+  void refusesTheBucketOfAnEarlierBuildWithoutItsMetadata() throws IOException {
     objects.put(
         ObjectKeys.IDENTITY, new StoreIdentity(7, 1).toString().getBytes(StandardCharsets.UTF_8));
     ByteArrayOutputStream checkpoint = new ByteArrayOutputStream();
@@ -410,7 +410,7 @@ final class StoreGuardTest {
     }
     objects.put(new CheckpointObjects.Name(1, 1).key(), checkpoint.toByteArray());
 
-    assertThatThrownBy(this::start).hasMessageContainingAll("development build", "elanus export");
+    assertThatThrownBy(this::start).hasMessageContainingAll("an earlier build", "elanus recover");
     assertThat(objects.list("")).hasSize(2);
   }
 

@@ -47,7 +47,7 @@ class GoldenRecordsTest {
 
   /// The storage location and class of every stored JSON record. Classes are given by name because
   /// many are not public.
-  private static final String STORED =
+  static final String STORED =
       """
       balance/channel role.coord.balance.ChannelAssignment
       broadcast/watermarks role.coord.broadcast.TombstoneKeeper$Watermarks

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
@@ -46,14 +47,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/// Tests backward compatibility: a data directory of each supported cluster version, left after
-/// SIGKILL, must open and return the recorded results. `write_data_directory.py` generated the
-/// fixtures and describes their content.
+/// Tests backward compatibility: a data directory of each cluster version, left after SIGKILL, must
+/// open and return the recorded results. `write_data_directory.py` generated the fixtures and
+/// describes their content.
 @Timeout(180)
 @Tag("full")
 class OldDataDirectoryIT {
@@ -112,11 +115,7 @@ class OldDataDirectoryIT {
       // Not "vectors": rebuilt approximate indexes may return other neighbors.
       rest.compact("scalars");
       rest.compact("history");
-      assertRestored(rest, restoreSnapshot(db, "from_catalog"), "from_catalog");
-      String export =
-          "{'targetCollectionName':'from_export','snapshotMetadataURI':'exported/snapshot.json'}";
-      var job = rest.postOk("jobs/snapshot/restore_external", export).getAsJsonObject();
-      assertRestored(rest, job.get("jobId").getAsLong(), "from_export");
+      assertSnapshotsAreRestored(db, rest);
       assertInvalidManifestsAreRejected(rest, data);
     }
     try (Elanus db = start(data, /* authorization= */ true)) {
@@ -152,21 +151,67 @@ class OldDataDirectoryIT {
     }
   }
 
-  /// The archive has cluster version 4.
-  @Test
-  void directoryOfADevelopmentBuildIsRefusedAndUntouched(@TempDir Path data) throws Exception {
-    unzip(Path.of("src/test/golden/unsupported.zip"), data);
-    Files.delete(data.resolve("LOCK"));
-    Map<Path, String> before = contentsOf(data);
+  /// Version 1 had two segment formats. Version 2 has the files of version 3.
+  @ParameterizedTest
+  @ValueSource(strings = {"1-compound", "3", "5"})
+  @Tag("long")
+  void intermediateFormatIsConvertedAtTheStart(String version, @TempDir Path data)
+      throws Exception {
+    earlierFormatIsConvertedAtTheStart(version, data);
+  }
 
-    assertThatThrownBy(
-            () -> Elanus.start(data, Map.of("elanus.storage.forceStart", "true")).close())
-        .hasMessageContainingAll("development build", "elanus export", "elanus import", "--data")
-        .hasMessageNotContaining("corrupt");
+  @ParameterizedTest
+  @ValueSource(strings = {"1", "4", "6"})
+  void earlierFormatIsConvertedAtTheStart(String version, @TempDir Path data) throws Exception {
+    Path fixture = Path.of("src/test/golden/version-" + version);
+    unzip(fixture.resolve("data.zip"), data);
+    Map<Path, String> exported = contentsOf(data.resolve("objects/exported"));
     assertThatThrownBy(() -> DataDirectory.openExisting(data).close())
-        .hasMessageContaining("development build");
+        .hasMessageContainingAll("an earlier build", "start the server");
 
-    assertThat(contentsOf(data)).isEqualTo(before);
+    try (Elanus db = start(data, /* authorization= */ false);
+        RestClient rest = new RestClient(db.uri())) {
+      assertSnapshotsAreRestored(db, rest);
+    }
+    try (Elanus db = start(data, /* authorization= */ true)) {
+      replayReads(fixture, db);
+    }
+
+    try (DataDirectory directory = DataDirectory.openExisting(data)) {
+      assertThat(Inspection.run(directory, (_, _) -> {}).problems()).isEmpty();
+    }
+    assertThat(contentsOf(data.resolve("objects/exported"))).containsAllEntriesOf(exported);
+    assertThat(warnings.list)
+        .filteredOn(event -> event.getLevel().isGreaterOrEqual(Level.WARN))
+        .map(event -> event.getFormattedMessage() + event.getKeyValuePairs())
+        .noneMatch(line -> line.contains("indexes/") || line.contains("orphan"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1-compound, compound", "4, manifest"})
+  void failedConversionLeavesTheDirectoryAsItWas(String version, String damaged, @TempDir Path data)
+      throws Exception {
+    unzip(Path.of("src/test/golden/version-" + version + "/data.zip"), data);
+    try (Stream<Path> files = Files.walk(data.resolve("objects/segments"))) {
+      for (Path file : files.filter(each -> each.endsWith(damaged)).toList()) {
+        byte[] content = Files.readAllBytes(file);
+        content[20] ^= 1;
+        Files.write(file, content);
+      }
+    }
+    Map<Path, String> before = filesOf(data);
+
+    assertThatThrownBy(() -> Elanus.start(data).close())
+        .hasMessageContainingAll("cannot be converted", "/" + damaged, "that build still opens it");
+
+    assertThat(filesOf(data)).isEqualTo(before);
+  }
+
+  /// Leaves out directories and lock files.
+  private static Map<Path, String> filesOf(Path directory) throws IOException {
+    Map<Path, String> files = contentsOf(directory);
+    files.keySet().removeIf(path -> path.toFile().length() == 0 || Files.isDirectory(path));
+    return files;
   }
 
   private static Map<Path, String> contentsOf(Path directory) throws IOException {
@@ -177,6 +222,14 @@ class OldDataDirectoryIT {
       }
     }
     return contents;
+  }
+
+  private static void assertSnapshotsAreRestored(Elanus db, RestClient rest) {
+    assertRestored(rest, restoreSnapshot(db, "from_catalog"), "from_catalog");
+    String export =
+        "{'targetCollectionName':'from_export','snapshotMetadataURI':'exported/snapshot.json'}";
+    var job = rest.postOk("jobs/snapshot/restore_external", export).getAsJsonObject();
+    assertRestored(rest, job.get("jobId").getAsLong(), "from_export");
   }
 
   private static void assertInvalidManifestsAreRejected(RestClient rest, Path data)
@@ -295,7 +348,7 @@ class OldDataDirectoryIT {
         .containsExactly(0, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 13, 14);
   }
 
-  private static void unzip(Path archive, Path target) throws IOException {
+  static void unzip(Path archive, Path target) throws IOException {
     try (var zip = new ZipInputStream(Files.newInputStream(archive))) {
       for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
         Path file = target.resolve(entry.getName());

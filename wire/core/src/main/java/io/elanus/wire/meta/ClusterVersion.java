@@ -10,7 +10,7 @@ import io.elanus.base.error.ErrorCode;
 /// A released version is frozen, so a change of format raises [#LATEST]. See
 /// docs/internals/format/README.md.
 public final class ClusterVersion {
-  /// The lowest version that this build reads. Lower ones belong to development builds.
+  /// The lowest version that this build reads. The data of lower ones is converted first.
   public static final int MINIMUM = 7;
 
   /// From this version on, segments share their lists, and an index of a named type may have only
@@ -26,7 +26,11 @@ public final class ClusterVersion {
   /// From this version on, shards group rows by the elements of arrays and by buckets of numbers.
   public static final int FACETS = 10;
 
-  public static final int LATEST = 10;
+  /// The version that converted data gets. Its WAL may still have records of a version below
+  /// [#MINIMUM].
+  public static final int CONVERTED_DATA = 11;
+
+  public static final int LATEST = 11;
 
   /// The version to which tests upgrade. It has the formats of [#LATEST], and its number is so high
   /// that no release will take its data for its own.

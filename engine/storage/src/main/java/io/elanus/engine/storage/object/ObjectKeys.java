@@ -25,6 +25,9 @@ public final class ObjectKeys {
   /// The directory for the uploads of `elanus restore --collection`.
   public static final String STAGING = ".staging";
 
+  /// The directory in which the conversion of an earlier format stages its result.
+  public static final String CONVERSION = ".conversion";
+
   /// The prefix of the objects that a process writes to find out whether the store accepts writes.
   public static final String PROBE = ".probe";
 
@@ -44,6 +47,7 @@ public final class ObjectKeys {
           IDENTITY,
           QUARANTINE,
           STAGING,
+          CONVERSION,
           PROBE,
           WAL,
           CHECKPOINT);

@@ -256,7 +256,7 @@ final class SnapshotDdl {
     return Futures.submit(
         blocking,
         () -> {
-          SnapshotMeta snapshot = SnapshotDirectory.ofUri(objects, uri).read();
+          SnapshotMeta snapshot = SnapshotDirectory.ofUri(objects, uri).read(verifier);
           checkSize(snapshot, MAX_RESTORED_BYTES);
           SchemaAssembler.checkAssembled(snapshot.collection().schema());
           checkReferences(snapshot);

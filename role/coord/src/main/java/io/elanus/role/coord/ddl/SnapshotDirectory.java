@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FormatErrors;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.common.upgrade.OldSnapshots;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.storage.object.ObjectVerifier;
@@ -94,7 +95,7 @@ public final class SnapshotDirectory {
   ///   valid
   void write(ObjectVerifier verifier, SnapshotMeta snapshot) {
     if (objects.size(uri()).isPresent()) {
-      CollectionMeta existing = read().collection();
+      CollectionMeta existing = readManifest().snapshot().collection();
       if (!existing.id().equals(snapshot.collection().id())) {
         throw DbException.invalid(
             "'"
@@ -117,7 +118,18 @@ public final class SnapshotDirectory {
     objects.put(uri(), manifestOf(snapshot));
   }
 
-  SnapshotMeta read() {
+  /// Returns the snapshot, with keys as its paths. The segments of an earlier format are first
+  /// copied into the current one.
+  SnapshotMeta read(ObjectVerifier verifier) {
+    Manifest manifest = readManifest();
+    SnapshotMeta snapshot =
+        manifest.version() < VERSION
+            ? OldSnapshots.withCurrentSegments(manifest.snapshot(), objects, verifier, root)
+            : manifest.snapshot();
+    return snapshot.relocate(path -> root + "/" + path);
+  }
+
+  private Manifest readManifest() {
     long bytes = objects.size(uri()).orElse(0);
     if (bytes > MAX_MANIFEST_BYTES) {
       throw DbException.outOfRange("size of " + uri(), bytes, 1, MAX_MANIFEST_BYTES);
@@ -131,12 +143,9 @@ public final class SnapshotDirectory {
           : e;
     }
     int version = WireJson.read(json, Header.class).version();
-    if (version < VERSION) {
-      throw FormatErrors.tooOld("the snapshot " + uri(), "restore it with that build");
-    }
     if (version > VERSION) {
       throw FormatErrors.versionTooNew(uri(), version, VERSION);
     }
-    return WireJson.read(json, Manifest.class).snapshot().relocate(path -> root + "/" + path);
+    return WireJson.read(version < VERSION ? OldSnapshots.manifest(json) : json, Manifest.class);
   }
 }

@@ -63,7 +63,7 @@ class SnapshotDirectoryTest {
     objects.deleteAll("segments/");
     objects.deleteAll("deltas/");
 
-    SnapshotMeta read = SnapshotDirectory.ofUri(objects, directory.uri()).read();
+    SnapshotMeta read = SnapshotDirectory.ofUri(objects, directory.uri()).read(ObjectVerifier.NONE);
 
     assertThat(directory.uri()).isEqualTo("backups/monday/snapshot.json");
     assertThat(read).isEqualTo(snapshot.relocate(path -> "backups/monday/" + path));
@@ -124,7 +124,9 @@ class SnapshotDirectoryTest {
     assertThatThrownBy(() -> directory.write(ObjectVerifier.NONE, snapshot))
         .extracting("code")
         .isEqualTo(ErrorCode.IO_KEY_NOT_FOUND);
-    assertThatThrownBy(directory::read).extracting("code").isEqualTo(ErrorCode.SNAPSHOT_NOT_FOUND);
+    assertThatThrownBy(() -> directory.read(ObjectVerifier.NONE))
+        .extracting("code")
+        .isEqualTo(ErrorCode.SNAPSHOT_NOT_FOUND);
   }
 
   @Test
@@ -148,7 +150,7 @@ class SnapshotDirectoryTest {
     assertThatThrownBy(() -> directory.write(ObjectVerifier.NONE, snapshot))
         .extracting("code")
         .isEqualTo(ErrorCode.PARAMETER_INVALID);
-    assertThat(directory.read().id()).isEqualTo(6);
+    assertThat(directory.read(ObjectVerifier.NONE).id()).isEqualTo(6);
   }
 
   @Test
@@ -160,11 +162,8 @@ class SnapshotDirectoryTest {
           .extracting("code")
           .isEqualTo(ErrorCode.PARAMETER_INVALID);
     }
-    objects.put("b/snapshot.json", "{\"version\": 3}".getBytes(StandardCharsets.UTF_8));
-    assertThatThrownBy(() -> SnapshotDirectory.of(objects, "b").read())
-        .hasMessageContainingAll("development build", "elanus export");
     objects.put("b/snapshot.json", "{\"version\": 99}".getBytes(StandardCharsets.UTF_8));
-    assertThatThrownBy(() -> SnapshotDirectory.of(objects, "b").read())
+    assertThatThrownBy(() -> SnapshotDirectory.of(objects, "b").read(ObjectVerifier.NONE))
         .hasMessageContaining("version 99");
   }
 }

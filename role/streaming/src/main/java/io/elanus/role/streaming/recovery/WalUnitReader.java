@@ -3,12 +3,12 @@ package io.elanus.role.streaming.recovery;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
+import io.elanus.common.upgrade.OldMessages;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalReader;
 import io.elanus.engine.log.WalRecord;
 import io.elanus.role.streaming.txn.TxnAssembler;
 import io.elanus.role.streaming.txn.WalUnit;
-import io.elanus.wire.message.MessageCodec;
 import io.elanus.wire.message.WalMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -92,7 +92,7 @@ public final class WalUnitReader implements AutoCloseable {
 
   private WalMessage decode(WalRecord record) {
     try {
-      return MessageCodec.decode(
+      return OldMessages.decode(
           record.buffer(), record.offset(), record.offset() + record.length());
     } catch (DbException e) {
       throw e.inContext("record " + record.id() + " of the log of " + pchannel);

@@ -49,9 +49,10 @@ final class EntryDigest {
     batch.put(KEY, EntryCodec.number(digest));
   }
 
-  /// Returns whether writes are missing from a database whose entries have the given digest.
+  /// Returns whether writes are missing from a database whose entries have the given digest. One
+  /// without a stored digest is empty, or has cluster version 1.
   static boolean hasLostWrites(RocksDB db, long digest) throws RocksDBException {
-    return db.get(EntryCodec.REVISION_KEY) != null
-        && !Arrays.equals(EntryCodec.number(digest), db.get(KEY));
+    byte[] stored = db.get(KEY);
+    return stored != null && !Arrays.equals(EntryCodec.number(digest), stored);
   }
 }
