@@ -43,6 +43,11 @@ final class ShardLists {
   /// As many as the largest segment has of its own. Assigning a row takes time in proportion.
   private static final int MAX_LISTS = 12_288;
 
+  /// A search reads about 200 pieces of lists from each segment that shares them, and even the
+  /// shortest piece costs a group of 32 codes. A segment with fewer rows than this is cheaper to
+  /// search by lists of its own.
+  private static final int MIN_SEGMENT_ROWS = 1 << 14;
+
   /// A segment needs this many rows per list to join, which keeps its copy of the centroids within
   /// an eighth of its float32 vectors.
   private static final int MIN_SEGMENT_ROWS_PER_LIST = 2;
@@ -64,7 +69,8 @@ final class ShardLists {
   private final IndexMeta index;
   private final List<SegmentRecord> records;
 
-  /// The live segments that have vectors, as far as is known, in [#TRAINER_ORDER].
+  /// The live segments that are large enough to share, and have vectors as far as is known, in
+  /// [#TRAINER_ORDER].
   private final List<SegmentMeta> live = new ArrayList<>();
 
   private final long rows;
@@ -100,6 +106,7 @@ final class ShardLists {
         .map(record -> fileOf(record.meta()))
         .filter(Objects::nonNull)
         .forEach(files::add);
+    live.removeIf(meta -> rowsOf(meta) < MIN_SEGMENT_ROWS);
     live.sort(TRAINER_ORDER);
     rows = live.stream().mapToLong(ShardLists::rowsOf).sum();
     wantedLists = wantedLists();
@@ -169,7 +176,7 @@ final class ShardLists {
     return trainer != null
         && !trainer.id().equals(segment.id())
         && sources.isEmpty()
-        && rowsOf(segment) / MIN_SEGMENT_ROWS_PER_LIST >= wantedLists
+        && joins(segment, wantedLists)
         && fileOf(trainer.meta()) == null
         && !hasFailed(trainer);
   }
@@ -220,7 +227,11 @@ final class ShardLists {
   }
 
   private static boolean joins(SegmentMeta segment, @Nullable Training training) {
-    return training != null && rowsOf(segment) / MIN_SEGMENT_ROWS_PER_LIST >= training.lists();
+    return training != null && joins(segment, training.lists());
+  }
+
+  private static boolean joins(SegmentMeta segment, int lists) {
+    return rowsOf(segment) >= Math.max(MIN_SEGMENT_ROWS, MIN_SEGMENT_ROWS_PER_LIST * lists);
   }
 
   private boolean isCurrent(SegmentIndexMeta file) {

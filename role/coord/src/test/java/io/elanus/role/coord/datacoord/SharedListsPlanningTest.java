@@ -166,7 +166,7 @@ final class SharedListsPlanningTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"3, 20000", "200, 2000"})
+  @CsvSource({"3, 20000", "200, 2000", "16, 12000"})
   void smallShardsAndManySmallSegmentsShareNothing(int segments, int rows) {
     flush(segments, rows);
     fixture.flush(nextId++, PARTITION_1, SHARD_1, /* rows= */ 60_000);
@@ -175,6 +175,14 @@ final class SharedListsPlanningTest {
     settle();
 
     assertThat(node.buildRequests).hasSize(segments + 1).allMatch(build -> build.lists() == null);
+  }
+
+  @Test
+  void smallSegmentBesideSharingOnesKeepsItsOwnLists() {
+    fixture.createIndex(5, VECTOR_FIELD, "AUTOINDEX");
+    flush(1, /* rows= */ 100_000);
+    flush(1, /* rows= */ 12_000);
+    assertThat(node.buildRequests).map(build -> build.lists() != null).containsExactly(true, false);
   }
 
   @Test
