@@ -65,6 +65,7 @@
                 </copy>
                 <copy file="newer.proto" todir="${project.build.directory}/proto-${milvus.sdk.version}"/>
                 <copy file="replication.proto" todir="${project.build.directory}/proto-${milvus.sdk.version}"/>
+                <copy file="row_policies.proto" todir="${project.build.directory}/proto-${milvus.sdk.version}"/>
               </target>
             </configuration>
           </execution>

@@ -2,6 +2,7 @@ package io.elanus.frontend.rest;
 
 import static io.elanus.frontend.rest.convert.RestJson.NODES;
 
+import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.route.RestRoute;
 import java.util.List;
 import tools.jackson.databind.node.ArrayNode;
@@ -37,6 +38,8 @@ final class OpenApi {
           "object";
       case "orderByFields", "ids", "fieldOps", "partitionNames", "outputFields", "search" ->
           "array";
+      case "tags" -> "object";
+      case "actions", "tagKeys" -> "array";
       case "propertyKeys", "files", "privileges", "segmentIDs", "analyzerNames" -> "array";
       default -> "string";
     };
@@ -88,6 +91,10 @@ final class OpenApi {
     ObjectNode members = body.putObject("properties");
     members.putObject("dbName").put("type", "string");
     route.members().forEach(name -> putType(members.putObject(name), name));
+    if (path.startsWith("/entities/")) {
+      members.putObject(RestCall.PRINCIPAL).put("type", "string");
+      members.putObject(RestCall.SKIP_POLICIES).put("type", "boolean");
+    }
     ArrayNode required = NODES.arrayNode();
     route.required().forEach(required::add);
     if (!required.isEmpty()) {

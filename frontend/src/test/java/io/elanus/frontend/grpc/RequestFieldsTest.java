@@ -10,6 +10,7 @@ import io.elanus.frontend.grpc.convert.RequestReader;
 import io.elanus.wire.proto.common.PlaceholderGroup;
 import io.elanus.wire.proto.milvus.InsertRequest;
 import io.elanus.wire.proto.newer.SearchRequestPart;
+import io.elanus.wire.proto.policies.RowPoliciesProto;
 import io.elanus.wire.proto.schema.CollectionSchema;
 import java.io.IOException;
 import java.lang.classfile.ClassFile;
@@ -41,10 +42,7 @@ class RequestFieldsTest {
           "AddUserTags",
           "DeleteUserTags",
           "GetUserTags",
-          "ListUsersWithTag",
-          "CreateRowPolicy",
-          "DropRowPolicy",
-          "ListRowPolicies");
+          "ListUsersWithTag");
 
   private static final String IGNORED_FIELDS =
       """
@@ -158,8 +156,12 @@ class RequestFieldsTest {
     List<ServiceDescriptor> services =
         new ArrayList<>(SearchRequestPart.getDescriptor().getFile().getServices());
     services.add(InsertRequest.getDescriptor().getFile().findServiceByName("MilvusService"));
+    // These replace the methods of Milvus 2.6 that have their names.
+    ServiceDescriptor policies = RowPoliciesProto.getDescriptor().getServices().getFirst();
+    policies.getMethods().forEach(method -> types.add(method.getInputType()));
     services.stream()
         .flatMap(service -> service.getMethods().stream())
+        .filter(method -> policies.findMethodByName(method.getName()) == null)
         .filter(method -> !FAILING_RPCS.contains(method.getName()))
         .map(MethodDescriptor::getInputType)
         .forEach(types::add);

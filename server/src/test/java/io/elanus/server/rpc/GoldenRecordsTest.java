@@ -59,6 +59,7 @@ class GoldenRecordsTest {
       catalog/index wire.meta.IndexMeta
       catalog/load wire.meta.LoadMeta
       catalog/partition-drop role.coord.catalog.Catalog$PartitionDrop
+      catalog/principal wire.meta.PrincipalTags
       catalog/privilege-group wire.meta.PrivilegeGroupMeta
       catalog/replication-state wire.meta.ReplicationState
       catalog/resource-group wire.meta.ResourceGroupMeta

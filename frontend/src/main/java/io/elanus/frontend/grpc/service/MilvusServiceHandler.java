@@ -44,6 +44,7 @@ public final class MilvusServiceHandler implements BindableService {
     new ReplicationCalls(proxy, clock).register(rpcs);
     new ResourceGroupCalls(proxy, localNode).register(rpcs);
     new RoleCalls(proxy).register(rpcs);
+    new RowPolicyCalls(proxy).register(rpcs);
     new SegmentCalls(proxy).register(rpcs);
     new SystemCalls(proxy, localNode).register(rpcs);
     new UserCalls(proxy).register(rpcs);

@@ -22,7 +22,12 @@ record ExplainHandler(Clock clock, RouteHandler read) implements RouteHandler {
     }
     RecordedSpan root = RecordedSpan.begin("Read", clock, call.context().span());
     return root.endAfter(read.handle(call.withSpan(root)))
-        .thenApply(members -> members.set("explain", toJson(root)));
+        .thenApply(members ->
+            members.set(
+                "explain",
+                call.context().caller().account().isRestricted()
+                    ? timesOf(root.snapshot())
+                    : toJson(root)));
   }
 
   private static ObjectNode toJson(RecordedSpan root) {
@@ -35,6 +40,18 @@ record ExplainHandler(Clock clock, RouteHandler read) implements RouteHandler {
           .put("rows", entry.rows())
           .put("bytes", entry.bytes());
     }
+    return node;
+  }
+
+  /// Under row policies, the counts of a step or a condition would describe the rows of others.
+  private static ObjectNode timesOf(RecordedSpan.Step step) {
+    ObjectNode node =
+        NODES
+            .objectNode()
+            .put("step", step.name())
+            .put("startUs", step.startUs())
+            .put("us", step.us());
+    step.steps().forEach(child -> node.withArrayProperty("steps").add(timesOf(child)));
     return node;
   }
 

@@ -117,16 +117,13 @@ public enum Operation {
   CREATE_CREDENTIAL("CreateCredential", "CreateOwnership"),
   CREATE_PRIVILEGE_GROUP("CreatePrivilegeGroup", "CreatePrivilegeGroup"),
   CREATE_ROLE("CreateRole", "CreateOwnership"),
-  CREATE_ROW_POLICY("CreateRowPolicy", "CreateOwnership"),
   DELETE_CREDENTIAL("DeleteCredential", "DropOwnership"),
   DELETE_USER_TAGS("DeleteUserTags", "UpdateUser"),
   DROP_PRIVILEGE_GROUP("DropPrivilegeGroup", "DropPrivilegeGroup"),
   DROP_ROLE("DropRole", "DropOwnership"),
-  DROP_ROW_POLICY("DropRowPolicy", "DropOwnership"),
   GET_USER_TAGS("GetUserTags", "SelectUser"),
   LIST_CRED_USERS("ListCredUsers", "SelectOwnership"),
   LIST_PRIVILEGE_GROUPS("ListPrivilegeGroups", "ListPrivilegeGroups"),
-  LIST_ROW_POLICIES("ListRowPolicies", "SelectOwnership"),
   LIST_USERS_WITH_TAG("ListUsersWithTag", "SelectUser"),
   OPERATE_PRIVILEGE("OperatePrivilege", "ManageOwnership"),
   OPERATE_PRIVILEGE_GROUP("OperatePrivilegeGroup", "OperatePrivilegeGroup"),
@@ -137,6 +134,18 @@ public enum Operation {
   SELECT_ROLE("SelectRole", "SelectOwnership"),
   SELECT_USER("SelectUser", Policy.AUTHENTICATED, "SelectUser"),
   UPDATE_CREDENTIAL("UpdateCredential", Policy.AUTHENTICATED, "UpdateUser"),
+
+  // Row policies.
+  CREATE_ROW_POLICY("CreateRowPolicy", "ManageRLS"),
+  DELETE_RLS_PRINCIPAL_TAGS("DeleteRLSPrincipalTags", "ManageRLS"),
+  DROP_ROW_POLICY("DropRowPolicy", "ManageRLS"),
+  GET_RLS_PRINCIPAL_TAGS("GetRLSPrincipalTags", "ViewRLS"),
+  LIST_RLS_PRINCIPALS("ListRLSPrincipals", "ViewRLS"),
+  LIST_ROW_POLICIES("ListRowPolicies", "ViewRLS"),
+  SET_RLS_PRINCIPAL_TAGS("SetRLSPrincipalTags", "ManageRLS"),
+  /// The part of another operation that bypasses the policies. It has no gRPC method.
+  SKIP_RLS("SkipRLS", "SkipRLS"),
+  UPDATE_ROW_POLICY("UpdateRowPolicy", "ManageRLS"),
 
   // Cluster administration and diagnostics.
   ADD_FILE_RESOURCE("AddFileResource", "AddFileResource"),

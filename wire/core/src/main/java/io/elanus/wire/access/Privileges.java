@@ -52,7 +52,7 @@ public final class Privileges {
           """
           CreateSnapshot DropSnapshot ListSnapshots DescribeSnapshot RestoreSnapshot
           PinSnapshotData UnpinSnapshotData ExportSnapshot RestoreExternalSnapshot
-          AlterCollectionSchema\
+          AlterCollectionSchema SkipRLS ViewRLS ManageRLS\
           """);
 
   private static final Set<String> NAMES = names();
@@ -65,7 +65,8 @@ public final class Privileges {
               DropIndex Search Flush Query LoadBalance Import GetLoadingProgress GetLoadState
               CreatePartition DropPartition ShowPartitions HasPartition GetFlushState ReadOnly
               ReadWrite GetImportProgress ListImport AddCollectionField CreateSnapshot DropSnapshot
-              ListSnapshots DescribeSnapshot RestoreSnapshot AlterCollectionSchema\
+              ListSnapshots DescribeSnapshot RestoreSnapshot AlterCollectionSchema SkipRLS ViewRLS
+              ManageRLS\
               """));
   private static final Set<String> USER_SCOPED = new TreeSet<>(words("UpdateUser SelectUser"));
 
@@ -85,7 +86,7 @@ public final class Privileges {
           CreateSnapshot DropSnapshot\
           """);
   private static final List<String> COLLECTION_ADMIN =
-      extend(COLLECTION_WRITES, "CreateAlias DropAlias RestoreSnapshot");
+      extend(COLLECTION_WRITES, "CreateAlias DropAlias RestoreSnapshot SkipRLS ViewRLS ManageRLS");
 
   private static final List<String> DATABASE_READS = words("ShowCollections DescribeDatabase");
   private static final List<String> DATABASE_WRITES = extend(DATABASE_READS, "AlterDatabase");

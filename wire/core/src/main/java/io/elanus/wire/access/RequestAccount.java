@@ -12,6 +12,7 @@ public final class RequestAccount {
   private volatile @Nullable CollectionId collection;
   private volatile @Nullable Consumer<Throwable> failureMeter;
   private volatile boolean hasFailedCall;
+  private volatile boolean isRestricted;
   private volatile PrincipalClaim claim = PrincipalClaim.NONE;
   private boolean isCounted;
 
@@ -23,6 +24,15 @@ public final class RequestAccount {
 
   void setClaim(PrincipalClaim claim) {
     this.claim = claim;
+  }
+
+  /// Records that row policies limit the request, so its response must say nothing of other rows.
+  public void markRestricted() {
+    isRestricted = true;
+  }
+
+  public boolean isRestricted() {
+    return isRestricted;
   }
 
   /// Records the collection that the request has resolved.

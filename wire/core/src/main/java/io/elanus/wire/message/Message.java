@@ -16,6 +16,7 @@ import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.meta.PrincipalTags;
 import io.elanus.wire.meta.PrivilegeGroupMeta;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ReplicationState;
@@ -373,6 +374,14 @@ public sealed interface Message {
     public Import {
       files = files.stream().map(List::copyOf).toList();
       options = Collections.unmodifiableMap(new TreeMap<>(options));
+    }
+  }
+
+  /// Replaces all tags of some `principals` of the collection `collectionId`.
+  record AlterPrincipalTags(CollectionId collectionId, List<PrincipalTags> principals)
+      implements Broadcast {
+    public AlterPrincipalTags {
+      principals = List.copyOf(principals);
     }
   }
 

@@ -61,6 +61,7 @@ public enum MessageType {
   ADD_FILE_RESOURCE(66, 1, Message.AddFileResource.class, SHARED, CONTROL, CLUSTER),
   REMOVE_FILE_RESOURCE(67, 1, Message.RemoveFileResource.class, SHARED, CONTROL, CLUSTER),
   COMMIT_IMPORT(68, 1, Message.CommitImport.class, SHARED, SHARDS, COLLECTION),
+  ALTER_PRINCIPAL_TAGS(69, 1, Message.AlterPrincipalTags.class, SHARED, CONTROL, COLLECTION),
   FLUSH_ALL(70, 1, Message.FlushAll.class, PCHANNEL, PCHANNELS, CLUSTER),
   SYNC_POINT(71, 1, Message.SyncPoint.class, PCHANNEL, PCHANNELS, Acks.SYNC_UP, CLUSTER),
   ALTER_REPLICATE_CONFIG(

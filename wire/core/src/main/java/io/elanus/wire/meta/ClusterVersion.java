@@ -30,7 +30,10 @@ public final class ClusterVersion {
   /// [#MINIMUM].
   public static final int CONVERTED_DATA = 11;
 
-  public static final int LATEST = 11;
+  /// From this version on, every proxy enforces row policies.
+  public static final int ROW_POLICIES = 12;
+
+  public static final int LATEST = 12;
 
   /// The version to which tests upgrade. It has the formats of [#LATEST], and its number is so high
   /// that no release will take its data for its own.

@@ -1,5 +1,6 @@
 package io.elanus.wire.meta;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.DatabaseId;
 import io.elanus.base.id.PartitionId;
@@ -13,6 +14,7 @@ import java.time.ZoneId;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// @param createdTs the time tick of the creating broadcast
 /// @param updateTs the highest time tick among the copies of the last schema-changing broadcast
 ///   (rule C-04). Clients send it back as `schema_timestamp`.
+/// @param policies ordered by name; they apply only with [RowSecurity#ENABLED]
 public record CollectionMeta(
     Owner owner,
     CollectionSchema schema,
@@ -33,8 +36,8 @@ public record CollectionMeta(
     List<PartitionMeta> partitions,
     Options options,
     HybridTs createdTs,
-    HybridTs updateTs) {
-
+    HybridTs updateTs,
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<RowPolicy> policies) {
   /// The identity of a collection.
   ///
   /// @param databaseId changes only when the collection is renamed into another database
@@ -55,6 +58,19 @@ public record CollectionMeta(
   public CollectionMeta {
     vchannels = List.copyOf(vchannels);
     partitions = List.copyOf(partitions);
+    policies = List.copyOf(Objects.requireNonNullElse(policies, List.of()));
+  }
+
+  /// Creates the record of a collection without policies.
+  public CollectionMeta(
+      Owner owner,
+      CollectionSchema schema,
+      List<VChannel> vchannels,
+      List<PartitionMeta> partitions,
+      Options options,
+      HybridTs createdTs,
+      HybridTs updateTs) {
+    this(owner, schema, vchannels, partitions, options, createdTs, updateTs, List.of());
   }
 
   public CollectionId id() {
@@ -129,22 +145,27 @@ public record CollectionMeta(
 
   public CollectionMeta withSchema(CollectionSchema newSchema) {
     return new CollectionMeta(
-        owner, newSchema, vchannels, partitions, options, createdTs, updateTs);
+        owner, newSchema, vchannels, partitions, options, createdTs, updateTs, policies);
   }
 
   public CollectionMeta withOwner(Owner newOwner) {
     return new CollectionMeta(
-        newOwner, schema, vchannels, partitions, options, createdTs, updateTs);
+        newOwner, schema, vchannels, partitions, options, createdTs, updateTs, policies);
   }
 
   public CollectionMeta withPartitions(List<PartitionMeta> newPartitions) {
     return new CollectionMeta(
-        owner, schema, vchannels, newPartitions, options, createdTs, updateTs);
+        owner, schema, vchannels, newPartitions, options, createdTs, updateTs, policies);
   }
 
   public CollectionMeta withOptions(Options newOptions) {
     return new CollectionMeta(
-        owner, schema, vchannels, partitions, newOptions, createdTs, updateTs);
+        owner, schema, vchannels, partitions, newOptions, createdTs, updateTs, policies);
+  }
+
+  public CollectionMeta withPolicies(List<RowPolicy> newPolicies) {
+    return new CollectionMeta(
+        owner, schema, vchannels, partitions, options, createdTs, updateTs, newPolicies);
   }
 
   /// Returns `DATABASE.NAME`.
@@ -154,6 +175,6 @@ public record CollectionMeta(
 
   public CollectionMeta withTimes(HybridTs newCreatedTs, HybridTs newUpdateTs) {
     return new CollectionMeta(
-        owner, schema, vchannels, partitions, options, newCreatedTs, newUpdateTs);
+        owner, schema, vchannels, partitions, options, newCreatedTs, newUpdateTs, policies);
   }
 }

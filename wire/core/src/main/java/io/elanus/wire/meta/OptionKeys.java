@@ -33,7 +33,10 @@ public final class OptionKeys {
         // Which of them a database does not pass on is up to UnsupportedOptionValidator.
         case DATABASE, COLLECTION ->
             Stream.concat(
-                    Stream.of(PropertyKeys.HISTORY_SECONDS, PropertyKeys.SEARCH_RECALL),
+                    Stream.of(
+                        PropertyKeys.HISTORY_SECONDS,
+                        PropertyKeys.SEARCH_RECALL,
+                        RowSecurity.PRINCIPAL_IS_USER),
                     WritePolicy.KEYS.stream())
                 .toList();
         // IndexParamsResolver tells where the recall target belongs.

@@ -8,15 +8,18 @@ import io.elanus.base.id.NodeId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.CastPath;
 import io.elanus.base.time.HybridTs;
+import io.elanus.wire.access.PrincipalClaim;
 import io.elanus.wire.meta.AliasMeta;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.PrincipalTags;
 import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ResourceGroupMeta;
+import io.elanus.wire.meta.RowPolicy;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -62,6 +65,43 @@ public interface CatalogService {
   static MetadataRead<RbacMeta> describeRbac() {
     return new MetadataRead.OfCluster<>(
         (services, context) -> services.catalog().access(context, new FindAccess()));
+  }
+
+  /// Returns a client's read of the row policies of a collection.
+  static MetadataRead<List<RowPolicy>> listRowPolicies(String database, String collection) {
+    return new MetadataRead.OfCollection<>(
+        database,
+        collection,
+        (services, context, id) ->
+            services
+                .catalog()
+                .collection(context, FindCollection.byId(id))
+                .thenApply(view -> view.meta().policies()));
+  }
+
+  /// Returns the tags of a principal, which are empty if it has none.
+  CompletableFuture<PrincipalTags> principalTags(CallContext context, FindPrincipalTags request);
+
+  /// Returns a client's read of [#principalTags].
+  static MetadataRead<PrincipalTags> describePrincipal(
+      String database, String collection, String principal) {
+    PrincipalClaim.checkName(principal);
+    return new MetadataRead.OfCollection<>(
+        database,
+        collection,
+        (services, context, id) ->
+            services.catalog().principalTags(context, new FindPrincipalTags(id, principal)));
+  }
+
+  /// Lists the principals that have tags in a collection.
+  CompletableFuture<PrincipalList> principals(CallContext context, ListPrincipals request);
+
+  /// Returns a client's read of [#principals].
+  static MetadataRead<PrincipalList> listPrincipals(String database, String collection) {
+    return new MetadataRead.OfCollection<>(
+        database,
+        collection,
+        (services, context, id) -> services.catalog().principals(context, new ListPrincipals(id)));
   }
 
   /// Returns the replication topology without credentials.
@@ -261,6 +301,15 @@ public interface CatalogService {
 
   /// Requests the RBAC metadata.
   record FindAccess() {}
+
+  /// Requests the tags of `principal` in the collection `collectionId`.
+  record FindPrincipalTags(CollectionId collectionId, String principal) {}
+
+  /// Requests the principals of the collection `collectionId`.
+  record ListPrincipals(CollectionId collectionId) {}
+
+  /// The `names` of principals, in ascending order.
+  record PrincipalList(List<String> names) {}
 
   /// Requests the replication topology.
   record FindReplication() {}

@@ -15,6 +15,7 @@ import io.elanus.wire.meta.PrivilegeGroupMeta;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ResourceGroupMeta;
 import io.elanus.wire.meta.RoleMeta;
+import io.elanus.wire.meta.RowPolicy;
 import io.elanus.wire.meta.UserMeta;
 import java.util.List;
 import java.util.Map;
@@ -339,6 +340,32 @@ public sealed interface DdlRequest {
       return users.isEmpty() && roles.isEmpty() && grants.isEmpty() && groups.isEmpty();
     }
   }
+
+  /// A request that changes the row policies of a collection, or the tags of its principals.
+  sealed interface RowPolicies extends DdlRequest {
+    /// Returns the name of the collection's database.
+    String database();
+
+    /// Returns the name or alias of the collection.
+    String collection();
+  }
+
+  /// Adds `policy`, or with `replaces`, puts it in the place of the one with its name.
+  record PutRowPolicy(String database, String collection, RowPolicy policy, boolean replaces)
+      implements RowPolicies {}
+
+  /// Drops the policy `name`, if it exists.
+  record DropRowPolicy(String database, String collection, String name) implements RowPolicies {}
+
+  /// Adds or overwrites `tags` of `principal`, whose values are JSON text.
+  record SetPrincipalTags(
+      String database, String collection, String principal, Map<String, String> tags)
+      implements RowPolicies {}
+
+  /// Deletes the tags of `principal` that have the `keys`, or all if there are no keys.
+  record DeletePrincipalTags(
+      String database, String collection, String principal, List<String> keys)
+      implements RowPolicies {}
 
   /// A request that changes resource groups.
   sealed interface ResourceGroups extends DdlRequest {}

@@ -38,20 +38,29 @@ public sealed interface ReadRequest {
     Scope old = scope();
     Scope scope =
         new Scope(old.vchannel, old.collectionId, old.partitions, old.ignoreGrowing, replica);
+    return with(scope, filter());
+  }
+
+  /// Returns the same read of the rows that match `filter`. Corpus statistics have no filter.
+  default ReadRequest withFilter(String filter) {
+    return with(scope(), filter);
+  }
+
+  private ReadRequest with(Scope scope, String filter) {
     return switch (this) {
       case Search s ->
           new Search(
               scope,
               s.guarantee,
-              s.filter,
+              filter,
               s.target,
               s.outputs,
               s.grouping,
               s.boosting,
               s.outputLimit);
-      case Query q -> new Query(scope, q.guarantee, q.filter, q.outputs, q.limit, q.outputLimit);
+      case Query q -> new Query(scope, q.guarantee, filter, q.outputs, q.limit, q.outputLimit);
       case CountTerms terms -> new CountTerms(scope, terms.guarantee, terms.field, terms.terms);
-      case Count count -> new Count(scope, count.guarantee, count.filter, count.reduction);
+      case Count count -> new Count(scope, count.guarantee, filter, count.reduction);
     };
   }
 
@@ -189,6 +198,7 @@ public sealed interface ReadRequest {
       outputs = List.copyOf(outputs);
     }
 
+    @Override
     public Search withFilter(String newFilter) {
       return new Search(
           scope, guarantee, newFilter, target, outputs, grouping, boosting, outputLimit);

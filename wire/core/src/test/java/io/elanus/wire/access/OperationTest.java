@@ -8,6 +8,7 @@ import io.elanus.wire.proto.milvus.MilvusProto;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.newer.SchemasGrpc;
 import io.elanus.wire.proto.newer.SnapshotsGrpc;
+import io.elanus.wire.proto.policies.RowPoliciesGrpc;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -30,6 +31,7 @@ class OperationTest {
         List.of(
             MilvusServiceGrpc.getServiceDescriptor(),
             SnapshotsGrpc.getServiceDescriptor(),
+            RowPoliciesGrpc.getServiceDescriptor(),
             SchemasGrpc.getServiceDescriptor())) {
       for (var method : service.getMethods()) {
         String name = String.valueOf(method.getBareMethodName());
@@ -67,7 +69,9 @@ class OperationTest {
         }
       }
     }
-    assertThat(different).isEmpty();
+    // Milvus 3 has given these privileges of their own.
+    assertThat(different)
+        .containsExactlyInAnyOrder("CreateRowPolicy", "DropRowPolicy", "ListRowPolicies");
   }
 
   /// Also covers the operations that have only a REST route.

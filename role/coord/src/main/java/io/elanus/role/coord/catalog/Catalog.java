@@ -16,15 +16,19 @@ import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.LoadMeta;
+import io.elanus.wire.meta.PrincipalTags;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.meta.ResourceGroupMeta;
 import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -86,6 +90,8 @@ public final class Catalog implements CatalogView {
       new ConcurrentSkipListMap<>();
   // Counting the entries of a submap takes linear time, so limit checks use these counters.
   private final ConcurrentSkipListMap<DatabaseId, Integer> collectionCounts =
+      new ConcurrentSkipListMap<>();
+  private final Map<CollectionId, NavigableMap<String, PrincipalTags>> principals =
       new ConcurrentSkipListMap<>();
   private final RbacCatalog rbac = new RbacCatalog();
   private volatile ReplicationState replication = ReplicationState.NONE;
@@ -155,6 +161,8 @@ public final class Catalog implements CatalogView {
       putIndex(WireJson.read(value, IndexMeta.class));
     } else if (key.startsWith(CatalogKeys.SNAPSHOTS)) {
       putSnapshot(WireJson.read(value, SnapshotMeta.class));
+    } else if (key.startsWith(CatalogKeys.PRINCIPALS)) {
+      putPrincipal(WireJson.read(value, PrincipalTags.class));
     } else if (key.startsWith(CatalogKeys.LOADS)) {
       putLoad(WireJson.read(value, LoadMeta.class));
     } else if (key.equals(CatalogKeys.REPLICATION_STATE)) {
@@ -325,6 +333,19 @@ public final class Catalog implements CatalogView {
     return snapshots.getOrDefault(id, List.of());
   }
 
+  /// Returns a view of the principals that have tags in the collection, in name order.
+  public Collection<PrincipalTags> principals(CollectionId id) {
+    return Collections.unmodifiableCollection(
+        principals.getOrDefault(id, Collections.emptyNavigableMap()).values());
+  }
+
+  /// Returns the tags of a principal, which are empty if it has none.
+  public PrincipalTags principal(CollectionId id, String name) {
+    return principals
+        .getOrDefault(id, Collections.emptyNavigableMap())
+        .getOrDefault(name, new PrincipalTags(id, name, Map.of()));
+  }
+
   /// Returns the collection's snapshot with this name, or null.
   public @Nullable SnapshotMeta snapshot(CollectionId collection, String name) {
     for (SnapshotMeta snapshot : snapshots(collection)) {
@@ -482,9 +503,17 @@ public final class Catalog implements CatalogView {
     }
     indexes.remove(id);
     snapshots.remove(id);
+    principals.remove(id);
     loads.remove(id);
     startPositions.remove(id);
     partitionDrops.remove(id);
+  }
+
+  /// Stores the tags of a principal, or removes it if it has none.
+  void putPrincipal(PrincipalTags tags) {
+    principals
+        .computeIfAbsent(tags.collectionId(), _ -> new ConcurrentSkipListMap<>())
+        .compute(tags.principal(), (_, _) -> tags.tags().isEmpty() ? null : tags);
   }
 
   void putPartitionDrop(PartitionDrop drop) {

@@ -31,6 +31,7 @@ public final class CatalogCallbacks {
     new CollectionCallbacks(catalog, notifier, placer, restores, rbac, indexes, loads)
         .register(registry);
     new PartitionCallbacks(catalog, notifier).register(registry);
+    new PrincipalCallbacks(catalog, notifier).register(registry);
     loads.register(registry);
     new SnapshotCallbacks(catalog, notifier).register(registry);
     new ClusterCallbacks(catalog, notifier, clusterId).register(registry);

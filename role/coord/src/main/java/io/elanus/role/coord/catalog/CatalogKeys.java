@@ -1,8 +1,11 @@
 package io.elanus.role.coord.catalog;
 
+import io.elanus.base.bytes.Sha256;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.DatabaseId;
 import io.elanus.base.id.IndexId;
+import io.elanus.wire.meta.PrincipalTags;
+import java.nio.charset.StandardCharsets;
 
 /// The catalog's keys in the metadata store. Every value is a record encoded as JSON. Backups and
 /// replicas get only the kinds of record that `CatalogImage` reads.
@@ -18,6 +21,7 @@ import io.elanus.base.id.IndexId;
 /// | `catalog/index/<collection id>/<index id>` | IndexMeta |
 /// | `catalog/load/<collection id>` | LoadMeta |
 /// | `catalog/snapshot/<collection id>/<snapshot id>` | SnapshotMeta |
+/// | `catalog/principal/<collection id>/<SHA-256 of the name>` | PrincipalTags |
 /// | `catalog/user/<name>` | UserMeta |
 /// | `catalog/role/<name>` | RoleMeta |
 /// | `catalog/grant/<role>/<database>/<type>/<object>/<privilege>` | GrantMeta |
@@ -36,6 +40,7 @@ public final class CatalogKeys {
   static final String INDEXES = ROOT + "index/";
   static final String LOADS = ROOT + "load/";
   public static final String SNAPSHOTS = ROOT + "snapshot/";
+  static final String PRINCIPALS = ROOT + "principal/";
   public static final String USERS = ROOT + "user/";
   public static final String ROLES = ROOT + "role/";
   static final String GRANTS = ROOT + "grant/";
@@ -91,6 +96,17 @@ public final class CatalogKeys {
 
   static String snapshot(CollectionId collection, long id) {
     return snapshots(collection) + id;
+  }
+
+  /// Returns the key prefix of a collection's principals.
+  static String principals(CollectionId collection) {
+    return PRINCIPALS + collection.value() + "/";
+  }
+
+  /// The name is hashed, because it may be any text.
+  static String principal(PrincipalTags tags) {
+    return principals(tags.collectionId())
+        + Sha256.hex(tags.principal().getBytes(StandardCharsets.UTF_8));
   }
 
   static String resourceGroup(String name) {

@@ -15,6 +15,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.meta.RowSecurity;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,6 +36,7 @@ final class CollectionCallbacks {
   private final RbacCallbacks rbac;
   private final LoadCallbacks loads;
   private final IndexCallbacks indexCallbacks;
+  private final PrincipalCallbacks principals;
 
   CollectionCallbacks(
       Catalog catalog,
@@ -51,6 +53,7 @@ final class CollectionCallbacks {
     this.rbac = rbac;
     this.loads = loads;
     this.indexCallbacks = indexCallbacks;
+    this.principals = new PrincipalCallbacks(catalog, notifier);
   }
 
   void register(AckCallbacks registry) {
@@ -63,7 +66,7 @@ final class CollectionCallbacks {
   }
 
   /// Stores the collection and the WAL position at which each shard starts. A snapshot restore also
-  /// stores its indexes and its job.
+  /// stores its indexes and its job, and the tags of its source unless the snapshot is exported.
   private Effect createCollection(Message.CreateCollection message, AckedBroadcast acked) {
     CollectionMeta draft = message.collection();
     List<PartitionMeta> partitions = new ArrayList<>(draft.partitions().size());
@@ -96,7 +99,16 @@ final class CollectionCallbacks {
         restore == null
             ? () -> CompletableFuture.completedFuture(null)
             : restores.begin(meta, restore, txn);
+    Txn.Builder tags = Txn.builder();
+    Runnable copyTags =
+        principals.stage(
+            restore == null || restore.exported() != null
+                ? List.of()
+                : catalog.principals(restore.source()),
+            meta.id(),
+            tags);
     return new Effect(
+        tags,
         txn,
         () -> {
           // This step may be repeated; count the channels only once.
@@ -106,6 +118,7 @@ final class CollectionCallbacks {
           if (restore != null) {
             restores.announce(meta.id(), restore.jobId());
           }
+          copyTags.run();
           catalog.putStartPositions(starts);
           catalog.putCollection(meta);
           indexes.forEach(catalog::putIndex);
@@ -122,6 +135,7 @@ final class CollectionCallbacks {
         .delete(CatalogKeys.partitionDrop(id))
         .delete(CatalogKeys.load(id))
         .deletePrefix(CatalogKeys.indexes(id))
+        .deletePrefix(CatalogKeys.principals(id))
         .deletePrefix(CatalogKeys.snapshots(id));
   }
 
@@ -169,10 +183,12 @@ final class CollectionCallbacks {
   }
 
   /// Extends the `drop` of `old` and its `txn`. The grants of `old` are stored by name, so they
-  /// apply to the successor once that is renamed.
+  /// apply to the successor once that is renamed. It also takes over the row policies that limit
+  /// them.
   private Effect replaceCollection(
       CollectionMeta old, CollectionMeta successor, Txn.Builder txn, Runnable drop) {
-    CollectionMeta renamed = successor.withSchema(successor.schema().withName(old.name()));
+    CollectionMeta renamed =
+        RowSecurity.inherit(old, successor.withSchema(successor.schema().withName(old.name())));
     txn.put(CatalogKeys.collection(renamed.id()), WireJson.write(renamed));
     DatabaseMeta database = catalog.requireDatabase(old.owner().databaseName());
     List<AliasMeta> aliases =
@@ -185,6 +201,11 @@ final class CollectionCallbacks {
     Message.AlterAccess grants = catalog.rbac().revokeGrants(successor);
     // One transaction may be too small for all aliases.
     Txn.Builder earlierWrites = rbac.writesOf(grants);
+    Runnable copyTags =
+        principals.stage(
+            RowSecurity.of(old).isEnabled() ? catalog.principals(old.id()) : List.of(),
+            renamed.id(),
+            earlierWrites);
     aliases.forEach(alias ->
         earlierWrites.put(
             CatalogKeys.alias(alias.databaseId(), alias.alias()), WireJson.write(alias)));
@@ -192,6 +213,7 @@ final class CollectionCallbacks {
         earlierWrites,
         txn,
         () -> {
+          copyTags.run();
           // In this order, a concurrent lookup always finds one of the two collections.
           catalog.putCollection(renamed);
           aliases.forEach(catalog::putAlias);

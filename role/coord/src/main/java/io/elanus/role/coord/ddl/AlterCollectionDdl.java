@@ -12,10 +12,12 @@ import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.catalog.ReplicaProperties;
+import io.elanus.role.coord.context.ClusterVersionStore;
 import io.elanus.role.coord.imports.ImportAdmission;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.MigrationLock;
+import io.elanus.wire.meta.RowSecurity;
 import io.elanus.wire.meta.TtlValidator;
 import io.elanus.wire.meta.WarmupPolicy;
 import io.elanus.wire.meta.WritePolicy;
@@ -53,9 +55,15 @@ final class AlterCollectionDdl {
   private final FileResourceDdl files;
   private final LoadDdl loads;
   private final ImportAdmission imports;
+  private final ClusterVersionStore version;
 
   AlterCollectionDdl(
-      Catalog catalog, FileResourceDdl files, LoadDdl loads, ImportAdmission imports) {
+      Catalog catalog,
+      FileResourceDdl files,
+      LoadDdl loads,
+      ImportAdmission imports,
+      ClusterVersionStore version) {
+    this.version = version;
     this.imports = imports;
     this.catalog = catalog;
     this.files = files;
@@ -130,6 +138,7 @@ final class AlterCollectionDdl {
         meta.withSchema(schema).withOptions(new CollectionMeta.Options(consistency, properties));
     loads.checkReplicaChanges(ReplicaProperties.changes(catalog, after));
     WritePolicy.checkVersionField(schema, properties);
+    RowSecurity.check(properties, meta.policies(), version.current());
     boolean addsCondition =
         (WritePolicy.checksKeys(after) && !WritePolicy.checksKeys(meta))
             || (WritePolicy.of(after).versionField() != null

@@ -19,6 +19,7 @@ import io.elanus.wire.meta.AliasMeta;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.MigrationLock;
+import io.elanus.wire.meta.PrincipalTags;
 import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.WritePolicy;
@@ -53,6 +54,7 @@ final class CatalogServiceImpl implements CatalogService {
   private final IndexDdl indexes;
   private final LoadDdl loads;
   private final RbacDdl access;
+  private final RowPolicyDdl rowPolicies;
   private final RootPassword rootPassword;
   private final ResourceGroupViews groups;
   private final ResourceGroupDdl resourceGroups;
@@ -100,9 +102,11 @@ final class CatalogServiceImpl implements CatalogService {
     this.files =
         new FileResourceDdl(
             catalog, runner, services.objects(), services.blocking(), services.tso());
-    this.collections = new CollectionDdl(catalog, files, deps.placer(), retention, config);
+    this.collections =
+        new CollectionDdl(catalog, files, deps.placer(), retention, config, versions.stored());
     importCoord.dropFailedRestoresWith(this::dropById);
-    this.alterations = new AlterCollectionDdl(catalog, files, loads, importCoord.admission());
+    this.alterations =
+        new AlterCollectionDdl(catalog, files, loads, importCoord.admission(), versions.stored());
     this.adoption = new DynamicKeyAdoption(catalog, deps.dataCoord(), versions.stored());
     this.fieldDrops = new DropFieldDdl(catalog);
     this.functions = new FunctionDdl(catalog);
@@ -113,6 +117,7 @@ final class CatalogServiceImpl implements CatalogService {
     this.resourceGroups =
         new ResourceGroupDdl(catalog, groups.manager(), config.limits().maxResourceGroups());
     this.access = deps.access();
+    this.rowPolicies = new RowPolicyDdl(catalog, versions.stored());
     this.rootPassword = deps.rootPassword();
     this.replication = deps.replication();
     this.imports = new ImportDdl(catalog, runner, importCoord, services.objects().disk());
@@ -190,6 +195,7 @@ final class CatalogServiceImpl implements CatalogService {
       case DdlRequest.UpdateCredential r ->
           rootPassword.check(r).thenCompose(_ -> runner.run(context, r, access::alter));
       case DdlRequest.Access r -> runner.run(context, r, access::alter);
+      case DdlRequest.RowPolicies r -> runner.run(context, r, rowPolicies::alter);
       case DdlRequest.ResourceGroups r -> runner.run(context, r, resourceGroups::alter);
       case DdlRequest.TransferReplica r -> runner.run(context, r, resourceGroups::transfer);
       case DdlRequest.AddFileResource r -> files.add(context, r);
@@ -208,6 +214,7 @@ final class CatalogServiceImpl implements CatalogService {
         switch (request) {
           case DdlRequest.AlterReplication _,
               DdlRequest.Access _,
+              DdlRequest.RowPolicies _,
               DdlRequest.Load _,
               DdlRequest.Release _,
               DdlRequest.FlushAll _,
@@ -380,6 +387,21 @@ final class CatalogServiceImpl implements CatalogService {
   @Override
   public CompletableFuture<RbacMeta> access(CallContext context, FindAccess request) {
     return callIfServing(rootPassword::effective);
+  }
+
+  @Override
+  public CompletableFuture<PrincipalTags> principalTags(
+      CallContext context, FindPrincipalTags request) {
+    return ifServing(() -> catalog.principal(request.collectionId(), request.principal()));
+  }
+
+  @Override
+  public CompletableFuture<PrincipalList> principals(CallContext context, ListPrincipals request) {
+    return ifServing(() ->
+        new PrincipalList(
+            catalog.principals(request.collectionId()).stream()
+                .map(PrincipalTags::principal)
+                .toList()));
   }
 
   @Override

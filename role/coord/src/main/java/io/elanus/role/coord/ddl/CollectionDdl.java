@@ -16,6 +16,7 @@ import io.elanus.base.work.Shares;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.catalog.ChannelPlacer;
+import io.elanus.role.coord.context.ClusterVersionStore;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.imports.ImportCoord;
 import io.elanus.wire.message.Message;
@@ -26,6 +27,8 @@ import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.meta.RowPolicy;
+import io.elanus.wire.meta.RowSecurity;
 import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.DdlRequest;
@@ -55,6 +58,7 @@ final class CollectionDdl {
   private final ChannelPlacer placer;
   private final CoordConfig config;
   private final DropRetention retention;
+  private final ClusterVersionStore version;
 
   // Reserved by in-flight creations, so that together they cannot exceed the limits.
   private int reservedCollections;
@@ -65,7 +69,9 @@ final class CollectionDdl {
       FileResourceDdl files,
       ChannelPlacer placer,
       DropRetention retention,
-      CoordConfig config) {
+      CoordConfig config,
+      ClusterVersionStore version) {
+    this.version = version;
     this.retention = retention;
     this.catalog = catalog;
     this.files = files;
@@ -123,7 +129,12 @@ final class CollectionDdl {
       throw DbException.withExactMessage(
           ErrorCode.UNEXPECTED, "create duplicate collection, collection: " + name);
     }
-    CollectionMeta before = snapshot.collection();
+    // Like grants, the policies are not rolled back, or an old snapshot would open the rows.
+    CollectionMeta current = exported ? null : catalog.collection(snapshot.collection().id());
+    CollectionMeta before =
+        current == null
+            ? snapshot.collection()
+            : RowSecurity.inherit(current, snapshot.collection());
     checkLimits(database, before.shards(), before.partitions().size());
     before.schema().fields().forEach(field -> field.files().forEach(files::requireForRestore));
     List<String> partitions = before.partitions().stream().map(PartitionMeta::name).toList();
@@ -133,11 +144,11 @@ final class CollectionDdl {
             files.bindResources(before.schema().withName(name)),
             before.shards(),
             partitions,
-            new Source(snapshot, exported)),
+            new Source(snapshot, exported, before.policies())),
         before.options());
   }
 
-  private record Source(SnapshotMeta snapshot, boolean exported) {}
+  private record Source(SnapshotMeta snapshot, boolean exported, List<RowPolicy> policies) {}
 
   /// A collection before its ids are allocated. `source` is null unless it is being restored.
   private record Draft(
@@ -146,6 +157,10 @@ final class CollectionDdl {
       int shards,
       List<String> partitions,
       @Nullable Source source) {
+
+    List<RowPolicy> policies() {
+      return source == null ? List.of() : source.policies();
+    }
 
     /// Counts the ids for the collection, its partitions, and a restore's job and indexes.
     int idCount() {
@@ -270,6 +285,7 @@ final class CollectionDdl {
 
   /// Plans the creation, reserving PChannels and a share of the limits until its broadcast ends.
   private DdlPlan reserve(Draft draft, CollectionMeta.Options options) {
+    RowSecurity.check(options.properties(), draft.policies(), version.current());
     List<PChannel> pchannels = placer.reserve(draft.shards());
     long capacity = (long) draft.shards() * draft.partitions().size();
     reservedCollections++;
@@ -306,7 +322,8 @@ final class CollectionDdl {
             partitions,
             options,
             HybridTs.ZERO,
-            HybridTs.ZERO);
+            HybridTs.ZERO,
+            draft.policies());
     long next = firstId + 1 + partitions.size();
     Restore restore = draft.source() == null ? null : restore(draft.source(), id, next);
     return new Message.CreateCollection(meta, restore);
@@ -391,6 +408,14 @@ final class CollectionDdl {
       throw DbException.invalid(
           "the successor %s has aliases, snapshots or uncommitted imports, which would pass to the users of %s; drop or finish them first"
               .formatted(successor.name(), old.name()));
+    }
+    if (RowSecurity.of(old).isEnabled()) {
+      RowPolicyDdl.checkFields(old.policies(), successor.schema());
+      if (!catalog.principals(successor.id()).isEmpty()) {
+        throw DbException.invalid(
+            "the successor %s takes over the row policies and tags of %s; delete its own tags first"
+                .formatted(successor.name(), old.name()));
+      }
     }
     return DdlPlan.change(retention.drop(old).withSuccessor(successor.id()));
   }

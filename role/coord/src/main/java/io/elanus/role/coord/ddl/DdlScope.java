@@ -121,6 +121,12 @@ record DdlScope(DdlLocks locks, DdlIdempotency idempotency) {
       case TransferReplica r -> onCollection(ALTER_LOAD_CONFIG, r.database(), r.collection());
       case Release r -> ofRelease(r);
 
+      case DdlRequest.PutRowPolicy r ->
+          inCollection(ALTER_COLLECTION, r.database(), r.collection());
+      case DdlRequest.DropRowPolicy r ->
+          inCollection(ALTER_COLLECTION, r.database(), r.collection());
+      case DdlRequest.RowPolicies r ->
+          inCollection(MessageType.ALTER_PRINCIPAL_TAGS, r.database(), r.collection());
       case CreateIndex r -> inCollection(CREATE_INDEX, r.database(), r.collection());
       case AlterIndex r -> inCollection(ALTER_INDEX, r.database(), r.collection());
       case DropIndex r -> inCollection(DROP_INDEX, r.database(), r.collection());

@@ -32,6 +32,7 @@ final class DropFieldDdl {
           case DdlRequest.DropFunctionFields drop ->
               withoutFunction(before.schema(), drop.function());
         };
+    RowPolicyDdl.checkFields(before.policies(), after);
     return DdlPlan.alterSchema(before, after);
   }
 

@@ -12,6 +12,7 @@ import io.elanus.role.coord.replication.FileCopy;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.RowSecurity;
 import io.elanus.wire.meta.SnapshotMeta;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,7 +81,10 @@ public final class SnapshotDirectory {
 
   /// Returns the manifest of a directory that has the files of `snapshot` under their own paths.
   public static byte[] manifestOf(SnapshotMeta snapshot) {
-    return WireJson.write(new Manifest(VERSION, snapshot));
+    // An older build would restore the rows without their policies.
+    int version =
+        RowSecurity.isUsedBy(snapshot.collection()) ? ClusterVersion.ROW_POLICIES : VERSION;
+    return WireJson.write(new Manifest(version, snapshot));
   }
 
   String uri() {
@@ -143,8 +147,8 @@ public final class SnapshotDirectory {
           : e;
     }
     int version = WireJson.read(json, Header.class).version();
-    if (version > VERSION) {
-      throw FormatErrors.versionTooNew(uri(), version, VERSION);
+    if (version > ClusterVersion.LATEST) {
+      throw FormatErrors.versionTooNew(uri(), version, ClusterVersion.LATEST);
     }
     return WireJson.read(version < VERSION ? OldSnapshots.manifest(json) : json, Manifest.class);
   }

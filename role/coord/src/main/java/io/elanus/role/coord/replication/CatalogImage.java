@@ -11,6 +11,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.LoadMeta;
+import io.elanus.wire.meta.PrincipalTags;
 import io.elanus.wire.meta.PrivilegeGroupMeta;
 import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.ReplicateConfig;
@@ -42,6 +43,8 @@ record CatalogImage(
     Map<String, Message.Broadcast> definitions,
     Map<String, Message.Broadcast> access,
     Map<String, Message.Broadcast> loads) {
+  private static final int TAG_BATCH_BYTES = 64 << 10;
+
   /// Each cluster dates an object with its own time tick.
   @JsonIgnoreProperties({"createdTs", "updateTs"})
   private interface WithoutTimestamps {}
@@ -125,6 +128,25 @@ record CatalogImage(
             definitions.put(
                 "snapshot " + snapshot.name() + " of " + name,
                 new Message.CreateSnapshot(snapshot)));
+    defineTags(catalog, collection.id(), name, definitions);
+  }
+
+  /// Puts many principals into one broadcast, since a collection can have thousands.
+  private static void defineTags(
+      Catalog catalog, CollectionId id, String name, Map<String, Message.Broadcast> definitions) {
+    List<PrincipalTags> batch = new ArrayList<>();
+    long bytes = 0;
+    for (var all = catalog.principals(id).iterator(); all.hasNext(); ) {
+      batch.add(all.next());
+      bytes += WireJson.write(batch.getLast()).length;
+      if (bytes >= TAG_BATCH_BYTES || !all.hasNext()) {
+        definitions.put(
+            "tags from principal " + batch.getFirst().principal() + " of " + name,
+            new Message.AlterPrincipalTags(id, batch));
+        batch.clear();
+        bytes = 0;
+      }
+    }
   }
 
   private static Map<String, Message.Broadcast> accessOf(RbacMeta rbac) {
@@ -176,6 +198,7 @@ record CatalogImage(
       case Message.CreateSnapshot(var snapshot) -> snapshot.collection().id();
       case Message.AlterAlias(var alias) -> alias.collectionId();
       case Message.AlterLoadConfig(var load) -> load.collectionId();
+      case Message.AlterPrincipalTags tags -> tags.collectionId();
       default -> null;
     };
   }

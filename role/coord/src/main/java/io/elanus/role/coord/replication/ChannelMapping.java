@@ -48,7 +48,8 @@ public record ChannelMapping(List<PChannel> from, List<PChannel> to) {
         meta.partitions(),
         meta.options(),
         meta.createdTs(),
-        meta.updateTs());
+        meta.updateTs(),
+        meta.policies());
   }
 
   /// Returns the replicated form of a log entry.
@@ -122,6 +123,7 @@ public record ChannelMapping(List<PChannel> from, List<PChannel> to) {
           Message.AlterAlias _,
           Message.DropAlias _,
           Message.AlterAccess _,
+          Message.AlterPrincipalTags _,
           Message.AlterResourceGroups _,
           Message.DropResourceGroup _,
           Message.Import _,

@@ -211,6 +211,7 @@ final class CopyReceiver {
               Message.AlterAccess _,
               Message.AlterLoadConfig _ ->
               true;
+          case Message.AlterPrincipalTags _ -> true;
           case Message.DropCollection drop -> drop.retains();
           default -> false;
         };

@@ -94,6 +94,7 @@ class CatalogImageCoverageTest {
             alias("c", "a"),
             index("c", "vec", "i"),
             load("c"),
+            new DdlRequest.SetPrincipalTags(DB, "c", "ann", Map.of("level", "1")),
             new DdlRequest.CreateCredential("ann", "hash", ""),
             new DdlRequest.CreateRole("reader", ""),
             new DdlRequest.OperatePrivilege(grant, /* typed= */ false, /* revoke= */ false),

@@ -70,6 +70,13 @@ public interface AccessRule<T> {
     return before((authorizer, context) -> authorizer.requireCollection(context, database, name));
   }
 
+  /// Like [#collection(String, String)], for an operation that bypasses the row policies.
+  static <T> AccessRule<T> allRows(String database, String name) {
+    AccessRule<T> named = collection(database, name);
+    return named.and(
+        before((authorizer, context) -> authorizer.requireSkipIfEnforced(context, database, name)));
+  }
+
   /// Authorizes a collection by name or by id.
   static <T> AccessRule<T> collection(FindCollection request) {
     CollectionId id = request.id();

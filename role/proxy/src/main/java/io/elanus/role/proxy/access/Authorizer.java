@@ -13,6 +13,7 @@ import io.elanus.wire.access.Operation;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.GrantMeta;
+import io.elanus.wire.meta.RowSecurity;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
@@ -334,6 +335,41 @@ public final class Authorizer {
     return isEnabled()
         ? may(context, Operation.UPSERT, id)
         : CompletableFuture.completedFuture(true);
+  }
+
+  /// Requires the privilege to bypass the row policies of the collection `id`.
+  CompletableFuture<Void> requireSkip(CallContext context, CollectionId id) {
+    if (!isEnabled()) {
+      return Futures.done();
+    }
+    Caller caller = context.caller();
+    return may(context, Operation.SKIP_RLS, id)
+        .thenAccept(allowed -> {
+          if (!allowed) {
+            throw PermissionDenied.error(
+                caller.user(), Operation.SKIP_RLS.privilege(), caller.database());
+          }
+        });
+  }
+
+  /// Requires that privilege if the collection to which `name` is bound enforces row policies. Only
+  /// administrators leave it unbound.
+  CompletableFuture<Void> requireSkipIfEnforced(CallContext context, String database, String name) {
+    return bound(context, database, name)
+        .thenCompose(found -> requireSkipIfEnforced(context, found));
+  }
+
+  CompletableFuture<Void> requireSkipIfEnforced(CallContext context, CollectionId id) {
+    return optional(collections.byId(context, id).thenApply(CachedCollection::meta))
+        .thenCompose(found -> requireSkipIfEnforced(context, found));
+  }
+
+  private CompletableFuture<Void> requireSkipIfEnforced(
+      CallContext context, Optional<CollectionMeta> found) {
+    return found
+        .filter(meta -> RowSecurity.of(meta).isEnabled())
+        .map(meta -> requireSkip(context, meta.id()))
+        .orElseGet(Futures::done);
   }
 
   CompletableFuture<Boolean> mayQuery(CallContext context, CollectionId id) {

@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.ErrorReason;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.role.proxy.api.DdlDescriptor;
 import io.elanus.role.proxy.validation.IndexParamsResolver;
 import io.elanus.wire.access.Caller;
@@ -13,15 +14,19 @@ import io.elanus.wire.access.Privileges;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.ImportStatus;
+import io.elanus.wire.meta.RowSecurity;
 import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 
 /// Authorizes the objects of a DDL and runs it. The coordinator verifies under its locks that the
 /// names still resolve to the authorized ids; if one moved, the DDL is authorized again.
@@ -43,6 +48,7 @@ public record DdlAuthorizer(
           DbException.invalid(
               WritePolicy.ON_CONFLICT + " is a property of the collection, not of an import job"));
     }
+
     if (!authorizer.isEnabled()) {
       return ddl.apply(context, request);
     }
@@ -59,6 +65,7 @@ public record DdlAuthorizer(
     // Each attempt starts without name-to-id bindings, so that it resolves the names again.
     CallContext context = original.withCaller(original.caller().unbound());
     return authorize(context, request)
+        .thenCompose(_ -> authorizeBypass(context, request))
         .thenCompose(_ -> restrict(context, request))
         .thenCompose(allowed -> ddl.apply(context, allowed))
         .exceptionallyCompose(failure -> {
@@ -76,6 +83,46 @@ public record DdlAuthorizer(
           authorizer.evict(context.caller());
           return run(original, request, attempt + 1);
         });
+  }
+
+  /// Requires the privilege to skip row policies for a request that reads, writes or removes the
+  /// rows of all principals, and the privilege to manage them for one that switches them.
+  private CompletableFuture<Void> authorizeBypass(CallContext context, DdlRequest request) {
+    DdlDescriptor target = DdlDescriptor.of(request);
+    Function<String, CompletableFuture<Void>> skip =
+        name -> authorizer.requireSkipIfEnforced(context, target.database(), name);
+    return switch (request) {
+      case DdlRequest.Import _,
+          DdlRequest.CreateSnapshot _,
+          DdlRequest.RestoreSnapshot _,
+          DdlRequest.TruncateCollection _,
+          DdlRequest.DropCollection _,
+          DdlRequest.DropPartition _,
+          DdlRequest.FieldDrops _ ->
+          skip.apply(Objects.requireNonNull(target.collection()));
+      case DdlRequest.ReplaceCollection r ->
+          skip.apply(r.name()).thenCompose(_ -> skip.apply(r.successor()));
+      case DdlRequest.EndImport r ->
+          importJobs
+              .apply(context, r.jobId())
+              .thenCompose(
+                  job -> authorizer.requireSkipIfEnforced(context, job.target().collectionId()));
+      case DdlRequest.AlterCollection r ->
+          (alters(r, List.of(PropertyKeys.TTL_SECONDS, PropertyKeys.TTL_FIELD))
+                  ? skip.apply(r.name())
+                  : Futures.done())
+              .thenCompose(_ ->
+                  alters(r, RowSecurity.KEYS)
+                      ? authorizer.requireAlso(
+                          context, Operation.UPDATE_ROW_POLICY, r.database(), r.name())
+                      : Futures.done());
+      default -> Futures.done();
+    };
+  }
+
+  private static boolean alters(DdlRequest.AlterCollection request, List<String> keys) {
+    return keys.stream()
+        .anyMatch(key -> request.set().containsKey(key) || request.deleteKeys().contains(key));
   }
 
   /// Keeps the import job of a user who may not upsert from replacing rows.

@@ -79,6 +79,17 @@ public record DdlDescriptor(Operation operation, String database, @Nullable Stri
       case DdlRequest.RemoveFileResource _ -> global(Operation.REMOVE_FILE_RESOURCE);
       case DdlRequest.AlterReplication _ -> global(Operation.UPDATE_REPLICATE_CONFIGURATION);
       case DdlRequest.Access r -> ofRbac(r);
+      case DdlRequest.RowPolicies r -> on(operationOf(r), r.database(), r.collection());
+    };
+  }
+
+  private static Operation operationOf(DdlRequest.RowPolicies request) {
+    return switch (request) {
+      case DdlRequest.PutRowPolicy r ->
+          r.replaces() ? Operation.UPDATE_ROW_POLICY : Operation.CREATE_ROW_POLICY;
+      case DdlRequest.DropRowPolicy _ -> Operation.DROP_ROW_POLICY;
+      case DdlRequest.SetPrincipalTags _ -> Operation.SET_RLS_PRINCIPAL_TAGS;
+      case DdlRequest.DeletePrincipalTags _ -> Operation.DELETE_RLS_PRINCIPAL_TAGS;
     };
   }
 

@@ -3,6 +3,7 @@ package io.elanus.role.proxy.cache;
 import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.Invariant;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.memory.SharedCache;
@@ -11,12 +12,15 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.common.ingest.RowPartitioner;
 import io.elanus.engine.text.function.TextFunctions;
 import io.elanus.role.proxy.plan.FilterPlanCache;
+import io.elanus.role.proxy.plan.RowScope;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.meta.RowSecurity;
 import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CatalogService;
 import java.time.ZoneId;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// One version of a collection's metadata, with the derived data that requests need precomputed.
@@ -37,7 +41,12 @@ public final class CachedCollection {
   /// Whether the analyzer of any field uses a file resource, such as a dictionary.
   private final boolean readsFiles;
 
+  /// Null if policies apply, and no request has been checked against them.
+  private final @Nullable RowScope scope;
+
   public CachedCollection(CatalogService.CollectionView view, SharedCache cache) {
+
+    this.scope = RowSecurity.of(view.meta()).isEnabled() ? null : RowScope.ALL;
     this.view = view;
     this.writePolicy = WritePolicy.of(view.meta());
     CollectionSchema schema = view.meta().schema();
@@ -50,6 +59,43 @@ public final class CachedCollection {
     this.filters = new FilterPlanCache(schema, view.castPaths(), view.meta().zone(), cache);
     this.functions = new TextFunctions(schema);
     this.readsFiles = schema.fields().stream().anyMatch(field -> !field.files().isEmpty());
+  }
+
+  private CachedCollection(CachedCollection shared, RowScope scope) {
+
+    this.scope = scope;
+    this.view = shared.view;
+    this.writePolicy = shared.writePolicy;
+    this.primaryKey = shared.primaryKey;
+    this.vectorFields = shared.vectorFields;
+    this.partitionKey = shared.partitionKey;
+    this.hashedPartitions = shared.hashedPartitions;
+    this.partitioner = shared.partitioner;
+    this.filters = shared.filters;
+    this.functions = shared.functions;
+    this.readsFiles = shared.readsFiles;
+  }
+
+  /// Returns the collection as one request sees it.
+  public CachedCollection scopedTo(RowScope rows) {
+    return rows.equals(scope) ? this : new CachedCollection(this, rows);
+  }
+
+  /// Returns whether a request must be given a [scope][#scopedTo] before it touches rows.
+  public boolean needsScope() {
+    return scope == null;
+  }
+
+  /// Returns the rows that the request may touch. Fails if it has [no scope][#needsScope], so that
+  /// code which forgets the policies cannot bypass them.
+  public RowScope scope() {
+    Invariant.check(scope != null, "row policies were not applied to a request on %s", id());
+    return Objects.requireNonNull(scope);
+  }
+
+  /// Returns an object that stands for this version of the collection in the keys of caches.
+  public Object version() {
+    return filters.version();
   }
 
   public CatalogService.CollectionView view() {

@@ -7,6 +7,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.loop.LoopThread;
 import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
+import io.elanus.role.proxy.access.RowPolicyEnforcer;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.cache.ClusterVersionCache;
 import io.elanus.role.proxy.cache.CollectionCache;
@@ -14,6 +15,7 @@ import io.elanus.role.proxy.cache.RouteCache;
 import io.elanus.role.proxy.consistency.GuaranteeTs;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.meta.ImportStatus;
+import io.elanus.wire.meta.RowPolicy;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
@@ -38,7 +40,8 @@ public record ProxyDeps(
     InferenceRuntime models,
     ModelPins modelPins,
     AnalyzerFiles files,
-    FairPool conversionPool) {
+    FairPool conversionPool,
+    RowPolicyEnforcer policies) {
 
   private static final long INLINE_BYTES = 1 << 20;
 
@@ -84,6 +87,14 @@ public record ProxyDeps(
       context.caller().account().chargeTo(collection.id());
       return collection;
     });
+  }
+
+  /// Like [#resolveCollection], for a request of the kind `action` that reads or writes rows. The
+  /// result is limited to those that the row policies allow.
+  public CompletableFuture<CachedCollection> resolveRows(
+      CallContext context, String database, String name, RowPolicy.Action action) {
+    return resolveCollection(context, database, name)
+        .thenCompose(collection -> policies.scope(context, collection, action));
   }
 
   private CompletableFuture<CachedCollection> resolve(

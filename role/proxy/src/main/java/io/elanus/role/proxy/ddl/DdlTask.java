@@ -12,6 +12,7 @@ import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.common.inference.TextEmbeddings;
 import io.elanus.common.ingest.StringEncodedTypes;
+import io.elanus.role.proxy.access.RowPolicyEnforcer;
 import io.elanus.role.proxy.context.ProxyConfig;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.validation.DdlValidator;
@@ -172,6 +173,16 @@ public final class DdlTask {
       case DdlRequest.CreateCollection create -> prepareCreateCollection(context, create);
       case DdlRequest.RestoreExternalSnapshot restore -> checkRestore(context, restore);
       case DdlRequest.Access change -> rbacValidator.prepare(context, change);
+      case DdlRequest.RowPolicies change ->
+          deps.resolveCollection(context, change.database(), change.collection())
+              .thenApplyAsync(
+                  found -> RowPolicyValidator.prepare(change, found.schema()), LoopThread::offload);
+      case DdlRequest.Import job -> {
+        DdlValidator.check(job);
+        yield deps.resolveCollection(context, job.database(), job.collection())
+            .thenAccept(found -> RowPolicyEnforcer.checkImport(found.meta(), job.options()))
+            .thenApply(_ -> job);
+      }
       default -> {
         DdlValidator.check(request);
         yield CompletableFuture.completedFuture(request);

@@ -12,6 +12,7 @@ import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.engine.text.file.FileResourceCache;
 import io.elanus.role.proxy.access.AccessManager;
 import io.elanus.role.proxy.access.Authorizer;
+import io.elanus.role.proxy.access.RowPolicyEnforcer;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.api.SampledRecall;
@@ -116,10 +117,20 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
             threads,
             environment.metrics());
     MemoryBudget memory = environment.memory();
+    ProxyDeps.Caches caches =
+        createCaches(services, lookups, threads.clock(), metrics, memory.requestCache());
+    this.access =
+        new AccessManager(
+            services.catalog(),
+            threads,
+            environment.metrics(),
+            config.access(),
+            this::runAuthorizedDdl);
+    Authorizer authorizer = access.authorizer(caches.collections());
     this.deps =
         new ProxyDeps(
             services,
-            createCaches(services, lookups, threads.clock(), metrics, memory.requestCache()),
+            caches,
             new TimestampBatcher(services.tso(), threads, metrics.timestampBatches()),
             retry,
             new GuaranteeTs(config.timing().gracefulTime(), environment.hasSlowWal()),
@@ -130,7 +141,9 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
                 services.catalog(),
                 threads.clock(),
                 task -> conversionPool.execute(FILES_KEY, Cancellation.NONE, task)),
-            conversionPool);
+            conversionPool,
+            new RowPolicyEnforcer(
+                authorizer, caches.collections(), services.catalog(), memory.requestCache()));
     this.fileSourceRegistration = FileResourceCache.register(deps.files());
     WalWriter writer = new WalWriter(services.streaming(), services.tso(), retry);
     this.readSteps = new ReadStepRunner(threads, usage, config.requests().maxOutputBytes());
@@ -142,14 +155,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
     SearchPlanner planner = new SearchPlanner(config, iteratorRng, memory.requestCache());
     this.quotas = newQuotaManager(services, environment, config);
     this.ddl = new DdlTask(deps);
-    this.access =
-        new AccessManager(
-            services.catalog(),
-            threads,
-            environment.metrics(),
-            config.access(),
-            this::runAuthorizedDdl);
-    Authorizer authorizer = access.authorizer(deps.caches().collections());
+
     this.pipeline = new RequestPipeline(deps, authorizer, metrics, quotas);
     var tasks =
         new RequestDispatcher.Tasks(

@@ -420,15 +420,21 @@ final class RequestDispatcher implements ProxyApi {
   @Override
   public CompletableFuture<CatalogService.SnapshotExported> exportSnapshot(
       CallContext context, CollectionTarget target, String name, String directory) {
-    return onCollection(
+    return pipeline.run(
         Operation.EXPORT_SNAPSHOT,
         context,
-        target.database(),
-        target.collection(),
-        id ->
-            services
-                .catalog()
-                .exportSnapshot(context, new CatalogService.ExportSnapshot(id, name, directory)));
+        AccessRule.allRows(target.database(), target.collection()),
+        () ->
+            collectionLookup.withCollection(
+                context,
+                target.database(),
+                target.collection(),
+                found ->
+                    services
+                        .catalog()
+                        .exportSnapshot(
+                            context,
+                            new CatalogService.ExportSnapshot(found.id(), name, directory))));
   }
 
   @Override

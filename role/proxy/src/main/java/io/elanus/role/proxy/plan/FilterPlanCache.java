@@ -50,6 +50,11 @@ public final class FilterPlanCache {
     this.version = version;
   }
 
+  /// Returns the object that stands for this version of the schema in keys.
+  public Object version() {
+    return version;
+  }
+
   /// Returns the cache of the same schema for the zone `other`.
   public FilterPlanCache withZone(ZoneId other) {
     return other.normalized().equals(zone)

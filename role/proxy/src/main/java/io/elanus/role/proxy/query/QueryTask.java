@@ -28,6 +28,7 @@ import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.role.proxy.validation.RequestParams;
 import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
 import io.elanus.wire.meta.ImportStatus;
+import io.elanus.wire.meta.RowPolicy;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.ReadRequest;
@@ -94,8 +95,13 @@ public final class QueryTask {
   /// Makes one attempt at [io.elanus.role.proxy.api.DataApi#query].
   public CompletableFuture<QueryResponse> run(CallContext context, QueryRequest request) {
     NameValidator.checkCollection(request.target().collection());
-    return deps.resolveCollection(
-            context, request.target().database(), request.target().collection())
+    return deps.resolveRows(
+            context,
+            request.target().database(),
+            request.target().collection(),
+            RequestParams.getBoolean(request.params(), "iterator")
+                ? RowPolicy.Action.QUERY_ITERATOR
+                : RowPolicy.Action.QUERY)
         .thenCompose(collection ->
             RequestParams.getBoolean(request.params(), ImportStatus.REQUIRE_NO_JOBS)
                 ? deps.requireNoJobs(context, collection)

@@ -4,14 +4,17 @@ import io.elanus.role.proxy.api.TemplateArgument;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.plan.FilterPlan;
 import io.elanus.role.proxy.plan.FilterPlanCache;
+import io.elanus.role.proxy.plan.RowScope;
 import java.util.Map;
 
 /// Parses the filters of one request. Every filter of a client goes through this class, so that the
-/// same options apply to a search, its boosts, a query and a delete.
+/// same options apply to a search, its boosts, a query and a delete. The plans include the row
+/// policies.
 ///
 /// Thread-safe.
 public final class RequestFilters {
   private final FilterPlanCache plans;
+  private final RowScope scope;
   private final Map<String, TemplateArgument> templates;
 
   /// Binds the time zone in `params` and the template arguments. Throws PARAMETER_INVALID for an
@@ -22,15 +25,16 @@ public final class RequestFilters {
       Map<String, TemplateArgument> templates) {
     this.plans = collection.filters(TimestampOptions.zone(collection, params));
     this.templates = templates;
+    this.scope = collection.scope();
   }
 
   /// See [FilterPlanCache#forQuery].
   public FilterPlan forRead(String filter) {
-    return plans.forQuery(filter, templates);
+    return scope.restrict(plans.forQuery(filter, templates));
   }
 
   /// See [FilterPlanCache#forDelete].
   public FilterPlan forDelete(String filter) {
-    return plans.forDelete(filter, templates);
+    return scope.restrict(plans.forDelete(filter, templates));
   }
 }

@@ -47,7 +47,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Sends reads to the shard leaders of a collection. It resolves guarantee timestamps and routes,
-/// chooses replicas, and retries when a shard has moved.
+/// chooses replicas, and retries when a shard has moved. It limits every read to the
+/// [scope][CachedCollection#scope] of its request.
 ///
 /// A route ([CollectionRoute]) lists the shard leaders, loaded partitions and indexes of a
 /// collection.
@@ -270,7 +271,7 @@ public final class ShardReader {
             () ->
                 route(context, collection, partitions)
                     .thenCompose(route ->
-                        send(context, route, _ -> true, request)
+                        send(context, collection, route, _ -> true, request)
                             .thenApply(responses -> new Routed(route, responses))));
   }
 
@@ -392,7 +393,11 @@ public final class ShardReader {
           new ReadRequest.Scope(shard, collection.id(), partitions, /* ignoreGrowing= */ false);
       var query = new ReadRequest.Query(scope, guarantee, filter, outputs, /* limit= */ -1);
       reads.add(
-          deps.retry().onReadRoutingError(context, _ -> {}, () -> readReleased(context, query)));
+          deps.retry()
+              .onReadRoutingError(
+                  context,
+                  _ -> {},
+                  () -> readReleased(context, collection.scope().restrict(query))));
     }
     return Futures.allAsList(reads);
   }
@@ -450,7 +455,7 @@ public final class ShardReader {
       Predicate<VChannel> shardFilter,
       BiFunction<CollectionRoute, QueryCoordService.Shard, ReadRequest> request) {
     return route(context, collection, partitions)
-        .thenCompose(route -> send(context, route, shardFilter, request));
+        .thenCompose(route -> send(context, collection, route, shardFilter, request));
   }
 
   /// Returns a route that covers `partitions`. A cached route that does not is refreshed once
@@ -492,6 +497,7 @@ public final class ShardReader {
 
   private CompletableFuture<List<ReadResponse>> send(
       CallContext context,
+      CachedCollection collection,
       CollectionRoute route,
       Predicate<VChannel> shardFilter,
       BiFunction<CollectionRoute, QueryCoordService.Shard, ReadRequest> request) {
@@ -501,7 +507,7 @@ public final class ShardReader {
       int index = i;
       QueryCoordService.Shard shard = shards.get(i);
       if (shardFilter.test(shard.vchannel())) {
-        ReadRequest read = request.apply(route, shard);
+        ReadRequest read = collection.scope().restrict(request.apply(route, shard));
         ReplicaSelector selector = route.selectors().get(shard.vchannel());
         HedgedRead.Sender sender =
             (call, sent) ->

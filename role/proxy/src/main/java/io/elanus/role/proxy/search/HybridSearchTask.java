@@ -31,6 +31,7 @@ import io.elanus.role.proxy.rerank.ModelReranker;
 import io.elanus.role.proxy.rerank.RerankerParser;
 import io.elanus.role.proxy.validation.RequestParams;
 import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
+import io.elanus.wire.meta.RowPolicy;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
@@ -99,8 +100,11 @@ public final class HybridSearchTask {
 
   /// Makes one attempt at [io.elanus.role.proxy.api.DataApi#hybridSearch].
   public CompletableFuture<SearchResponse> run(CallContext context, HybridSearchRequest request) {
-    return deps.resolveCollection(
-            context, request.target().database(), request.target().collection())
+    return deps.resolveRows(
+            context,
+            request.target().database(),
+            request.target().collection(),
+            RowPolicy.Action.HYBRID_SEARCH)
         .thenCompose(collection -> search(context, collection, request));
   }
 

@@ -22,6 +22,7 @@ import io.elanus.base.work.WorkScope;
 import io.elanus.role.proxy.api.SampledRecall;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyConfig;
+import io.elanus.role.proxy.plan.RowScope;
 import io.elanus.role.proxy.read.ReducedHits;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.role.proxy.search.EffortController.Group;
@@ -162,9 +163,14 @@ public final class RecallSampler {
     volatile double recall;
     volatile long measuredQueries;
 
+    /// The samples of all principals share it, and their filters include their policies.
+    void setCollection(CachedCollection latest) {
+      collection = latest.scopedTo(RowScope.ALL);
+    }
+
     Tracked(CachedCollection collection) {
       this.database = collection.meta().owner().databaseId();
-      this.collection = collection;
+      this.collection = collection.scopedTo(RowScope.ALL);
     }
   }
 
@@ -229,7 +235,7 @@ public final class RecallSampler {
       }
       Group group = Group.of(context.caller(), collection, plan);
       Urgency urgency = efforts.onSearch(group, now);
-      tracked.collection = collection;
+      tracked.setCollection(collection);
       tracked.searchedNanos = now;
       tracked.readTs = result.readTs();
       enqueue(tracked, plan, group, result.index());

@@ -28,7 +28,9 @@ import io.elanus.role.proxy.reduce.SearchReduce;
 import io.elanus.role.proxy.rerank.BoostParser;
 import io.elanus.role.proxy.rerank.ModelReranker;
 import io.elanus.role.proxy.rerank.RerankerParser;
+import io.elanus.role.proxy.validation.RequestParams;
 import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
+import io.elanus.wire.meta.RowPolicy;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadRequest;
 import java.util.ArrayList;
@@ -68,8 +70,13 @@ public final class SearchTask {
 
   /// Makes one attempt at [io.elanus.role.proxy.api.DataApi#search].
   public CompletableFuture<SearchResponse> run(CallContext context, SearchRequest request) {
-    return deps.resolveCollection(
-            context, request.target().database(), request.target().collection())
+    return deps.resolveRows(
+            context,
+            request.target().database(),
+            request.target().collection(),
+            RequestParams.getBoolean(request.params(), "iterator")
+                ? RowPolicy.Action.SEARCH_ITERATOR
+                : RowPolicy.Action.SEARCH)
         .thenCompose(collection ->
             request.keys() == null
                 ? search(context, collection, request)

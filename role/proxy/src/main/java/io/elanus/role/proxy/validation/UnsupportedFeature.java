@@ -26,9 +26,7 @@ public enum UnsupportedFeature {
   REPLICATION_TARGET(
       "write protection of a replication target by property is not supported; use"
           + " database.force.deny.writing"),
-  ROW_LEVEL_SECURITY(
-      "row-level security is not supported; keep the rows in separate collections and grant"
-          + " privileges on those"),
+
   SEGMENT_HISTORY(
       "growing, importing and dropped segments cannot be listed; flush the collection and list its"
           + " persistent segments"),

@@ -10,6 +10,7 @@ import io.elanus.common.ingest.RowAssembler;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
 import io.elanus.wire.access.RateClass;
 import io.elanus.wire.meta.OptionKeys;
+import io.elanus.wire.meta.RowSecurity;
 import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.DdlRequest;
 import java.util.List;
@@ -34,7 +35,6 @@ public final class UnsupportedOptionValidator {
           entry("ezk", UnsupportedFeature.ENCRYPTION),
           entry("namespace.", UnsupportedFeature.NAMESPACES),
           entry("replicate.", UnsupportedFeature.REPLICATION_TARGET),
-          entry("rls.", UnsupportedFeature.ROW_LEVEL_SECURITY),
           entry("collection.insert.idempotency.enabled", UnsupportedFeature.IDEMPOTENT_WRITES),
           entry("collection.external_source", UnsupportedFeature.EXTERNAL_COLLECTIONS),
           entry("collection.external_spec", UnsupportedFeature.EXTERNAL_COLLECTIONS),
@@ -45,7 +45,7 @@ public final class UnsupportedOptionValidator {
           entry("endts", UnsupportedFeature.BACKUP_TIME_RANGE));
 
   /// The boolean options of unsupported features, besides those that end in `.enabled`.
-  private static final Set<String> SWITCHES = Set.of("rls.force", PropertyKeys.PRESERVE_FIELD_IDS);
+  private static final Set<String> SWITCHES = Set.of(PropertyKeys.PRESERVE_FIELD_IDS);
 
   private static final Map<String, UnsupportedFeature> READ_FEATURES =
       new TreeMap<>(
@@ -114,11 +114,11 @@ public final class UnsupportedOptionValidator {
       case DdlRequest.CreateDatabase create -> check(create.properties(), /* ofDatabase= */ true);
       case DdlRequest.AlterDatabase alter -> check(alter.set(), /* ofDatabase= */ true);
       case DdlRequest.CreateCollection create -> {
-        check(create.options().properties());
+        checkCollection(create.options().properties());
         create.schema().fields().forEach(field -> check(field.typeParams()));
         create.schema().structs().forEach(struct -> check(struct.typeParams()));
       }
-      case DdlRequest.AlterCollection alter -> check(alter.set());
+      case DdlRequest.AlterCollection alter -> checkCollection(alter.set());
       case DdlRequest.AlterField alter -> check(alter.set());
       case DdlRequest.AddField add -> check(add.field().typeParams());
       case DdlRequest.AddFunctionField add -> check(add.field().typeParams());
@@ -133,8 +133,19 @@ public final class UnsupportedOptionValidator {
     }
   }
 
-  /// Checks collection properties, type parameters or import options, and throws PARAMETER_INVALID
-  /// for an unsupported one.
+  private static void checkCollection(Map<String, String> properties) {
+    Map<String, String> others = new TreeMap<>(properties);
+    for (String key : RowSecurity.KEYS) {
+      String value = others.remove(key);
+      if (value != null && !value.isEmpty() && Booleans.parse(value) == null) {
+        throw UnsupportedFeature.rejection(key, "expected true or false");
+      }
+    }
+    check(others);
+  }
+
+  /// Checks other properties, type parameters or import options, and throws PARAMETER_INVALID for
+  /// an unsupported one.
   public static void check(Map<String, String> options) {
     check(options, /* ofDatabase= */ false);
   }
@@ -146,6 +157,12 @@ public final class UnsupportedOptionValidator {
         return;
       }
       String normalized = key.strip().toLowerCase(Locale.ROOT);
+      if ((normalized.startsWith("rls.") || key.equals(RowSecurity.PRINCIPAL_IS_USER))
+          && !Booleans.isFalse(value)) {
+        throw UnsupportedFeature.rejection(
+            key,
+            "row-level security is set by these properties of a collection: " + RowSecurity.KEYS);
+      }
       UnsupportedFeature feature = featureOf(normalized, value);
       if (feature != null) {
         throw feature.rejection(key);

@@ -124,9 +124,35 @@ public final class InsertTask {
       return generated.thenCompose(
           _ -> insertUnique(write, collection, partition, rows, mayReplace));
     }
+    boolean mayHitHiddenRows = collection.scope().hidesRows() && !generate;
     return generated
         .thenCompose(_ -> steps.completeRows(write.context(), collection, rows))
-        .thenCompose(batch -> append(write, collection, partition, batch));
+        .thenCompose(batch ->
+            mayHitHiddenRows
+                ? appendChecked(write, collection, partition, batch)
+                : append(write, collection, partition, batch));
+  }
+
+  /// Even where duplicates are allowed, a principal must not share a key with another one's row.
+  private CompletableFuture<WriteResponse> appendChecked(
+      WalWriter.Write write,
+      CachedCollection collection,
+      PartitionId partition,
+      ColumnBatch batch) {
+    PrimaryKeys keys = WriteSteps.keysOf(collection, batch);
+    if (!KeyedRows.repeatsOf(keys, /* keepsLast= */ true).isEmpty()) {
+      throw DbException.invalid(
+          "duplicate primary keys are not allowed in the same batch under row policies");
+    }
+    return new ReadModifyWrite(deps.retry(), shardReader, write)
+        .append(
+            collection,
+            RowRouter.inserts(collection, partition, batch),
+            WriteProgress.Outcome.COMPLETE)
+        .exceptionally(failure -> {
+          throw toClientError(write, WireStatus.classify(failure));
+        })
+        .thenApply(_ -> write.progress().toResponse(keys, /* isUpsert= */ false));
   }
 
   private CompletableFuture<WriteResponse> insertUnique(

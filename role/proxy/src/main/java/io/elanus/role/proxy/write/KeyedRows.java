@@ -15,6 +15,7 @@ import io.elanus.engine.expr.tree.KeyFilter;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.role.proxy.plan.RowScope;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
@@ -148,9 +149,11 @@ final class KeyedRows {
       return steps
           .completeRows(write.context(), collection, take(write.context(), kept))
           .thenCompose(batch ->
-              write.append(
-                  RowRouter.upserts(collection, partition, keys.take(kept), batch, Map.of()),
-                  new WriteProgress.Outcome(0, plan.repeats)));
+              new ReadModifyWrite(deps.retry(), shardReader, write)
+                  .append(
+                      collection,
+                      RowRouter.upserts(collection, partition, keys.take(kept), batch, Map.of()),
+                      new WriteProgress.Outcome(0, plan.repeats)));
     }
     long bytes = suppliedBytes();
     return new ReadModifyWrite(deps.retry(), shardReader, write)
@@ -247,7 +250,8 @@ final class KeyedRows {
     return shardReader
         .readRowsOfAllPartitions(
             context,
-            collection,
+            // Without a version, this tells only that a key is taken, as any write of it does.
+            version == null ? collection.scopedTo(RowScope.ALL) : collection,
             shards,
             guarantee,
             filter,

@@ -1,12 +1,16 @@
 package io.elanus.role.proxy.write;
 
+import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.ErrorReason;
+import io.elanus.base.error.ErrorText;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.memory.Reservation;
+import io.elanus.base.schema.DataType;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.RequestRetrier;
+import io.elanus.role.proxy.plan.RowScope;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.service.CallContext;
@@ -17,11 +21,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// One request that writes rows based on what it read, linearizable per key (rule W-13).
 ///
@@ -63,6 +70,22 @@ final class ReadModifyWrite {
     this.retry = retry;
     this.shardReader = shardReader;
     this.write = write;
+  }
+
+  /// Appends `messages` that depend on no stored row. It reads only if row policies could forbid a
+  /// key.
+  CompletableFuture<Void> append(
+      CachedCollection collection,
+      Map<VChannel, List<Message>> messages,
+      WriteProgress.Outcome outcome) {
+    return collection.scope().hidesRows()
+        ? run(
+            collection,
+            messages.keySet(),
+            (_, _, _) ->
+                CompletableFuture.completedFuture(
+                    shard -> new Part(messages.getOrDefault(shard, List.of()), outcome)))
+        : write.append(messages, outcome);
   }
 
   /// Runs `step` for the `shards` that have not committed. A failure is reported only after every
@@ -121,8 +144,59 @@ final class ReadModifyWrite {
         .freshGuarantee(context, collection)
         .thenCompose(guarantee ->
             step.prepare(context, shards, guarantee)
+                .thenCompose(parts ->
+                    checkNoneHidden(context, collection, shards, guarantee, parts)
+                        .thenApply(_ -> parts))
                 .thenApply(
                     parts -> new Prepared(parts, Objects.requireNonNull(guarantee.readTs()))));
+  }
+
+  /// Fails if a key that `parts` write has a row that the policies hide. A write affects all rows
+  /// of its key, and the precondition of the append keeps such a row from appearing after this
+  /// check.
+  private CompletableFuture<Void> checkNoneHidden(
+      CallContext context,
+      CachedCollection collection,
+      Set<VChannel> shards,
+      ReadRequest.Guarantee guarantee,
+      Function<VChannel, Part> parts) {
+    RowScope scope = collection.scope();
+    if (!scope.hidesRows()) {
+      return Futures.done();
+    }
+    return Futures.allOf(
+        shards.stream().toList(),
+        shard -> {
+          PrimaryKeys keys = keysOf(collection, parts.apply(shard).messages());
+          if (keys.size() == 0) {
+            return Futures.done();
+          }
+          String filter = scope.hiddenRowsOf(collection.primaryKey(), keys);
+          return shardReader
+              .findKeys(
+                  context, collection.scopedTo(RowScope.ALL), Set.of(shard), guarantee, filter)
+              .thenAccept(hidden -> {
+                if (hidden.keys().size() > 0) {
+                  throw RowScope.denial(
+                      "the primary key %s belongs to a row that this principal may not change"
+                          .formatted(ErrorText.abbreviate(hidden.keys().keyAt(0).toString(), 256)));
+                }
+              });
+        });
+  }
+
+  private static PrimaryKeys keysOf(CachedCollection collection, List<Message> messages) {
+    Stream<Object> keys =
+        messages.stream()
+            .map(message ->
+                message instanceof Message.Insert insert
+                    ? WriteSteps.keysOf(collection, insert.rows())
+                    : ((Message.Delete) message).keys())
+            .flatMap(each -> IntStream.range(0, each.size()).mapToObj(each::keyAt))
+            .distinct();
+    return collection.primaryKey().type() == DataType.INT64
+        ? PrimaryKeys.of(keys.mapToLong(Long.class::cast).toArray())
+        : PrimaryKeys.of(keys.toArray(String[]::new));
   }
 
   private CompletableFuture<Void> retryOnConflict(

@@ -22,7 +22,8 @@ import java.util.stream.IntStream;
 
 /// The identity of an idempotent write (rule W-17).
 ///
-/// @param hash covers the client's key, the user, the operation and the collection id
+/// @param hash covers the client's key, the user, the principal, the operation and the collection
+///   id
 /// @param digest covers the payload. It need not resist attacks, because keys are scoped by user.
 record WriteKey(WriteReceipt.Key hash, long digest, String user) {
   private static final int MAX_LENGTH = 256;
@@ -66,6 +67,10 @@ record WriteKey(WriteReceipt.Key hash, long digest, String user) {
     long digest = payload.getAsLong();
     ByteWriter scope = new ByteWriter(128);
     scope.string(operation).i64(collection.value()).string(context.caller().user()).string(key);
+    String principal = context.caller().claim().principal();
+    if (!principal.isEmpty()) {
+      scope.string(principal); // The tenants of one application choose their keys independently.
+    }
     if (key.isEmpty()) {
       scope.string(context.requestId()).i64(digest); // Clients may reuse a request id.
     }

@@ -19,6 +19,7 @@ import io.elanus.role.proxy.context.RequestRetrier;
 import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.meta.RowPolicy;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import java.util.List;
@@ -69,13 +70,22 @@ public final class WriteSteps {
     return write.execute(
         error -> isStale(error) && (schemaTimestamp == 0 || write.isPartlyApplied()),
         () ->
-            deps.resolveCollection(write.context(), request.database(), request.collection())
+            deps.resolveRows(
+                    write.context(), request.database(), request.collection(), actionOf(request))
                 .thenCompose(collection ->
                     withKey(
                         write,
                         request,
                         collection,
                         () -> attempt(write, request, schemaTimestamp, collection, work))));
+  }
+
+  private static RowPolicy.Action actionOf(WriteRequest request) {
+    return switch (request) {
+      case WriteRequest.Insert _ -> RowPolicy.Action.INSERT;
+      case WriteRequest.Upsert _ -> RowPolicy.Action.UPSERT;
+      case WriteRequest.Delete _ -> RowPolicy.Action.DELETE;
+    };
   }
 
   /// Runs `work` under the request's idempotency key, if it has one.
@@ -167,7 +177,7 @@ public final class WriteSteps {
   }
 
   /// Reserves the memory for completing and routing the rows, then fills in defaults and the
-  /// outputs of functions.
+  /// outputs of functions. Fails unless the row policies allow all rows.
   CompletableFuture<ColumnBatch> completeRows(
       CallContext context, CachedCollection collection, RowAssembler rows) {
     rows.checkRequiredFields();
@@ -181,7 +191,9 @@ public final class WriteSteps {
   private CompletableFuture<ColumnBatch> embed(
       CallContext context, CachedCollection collection, RowAssembler rows) {
     deps.modelPins().adopt(collection.meta());
-    return deps.models().embeddings().complete(collection.schema(), rows.build(), context);
+    ColumnBatch batch = rows.build();
+    collection.scope().checkWritable(batch);
+    return deps.models().embeddings().complete(collection.schema(), batch, context);
   }
 
   /// Computes the outputs of local functions, on a pool if an analyzer could block.

@@ -36,6 +36,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.meta.PrincipalTags;
 import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ResourceGroupMeta;
@@ -560,6 +561,18 @@ public final class FakeCluster {
     public CompletableFuture<CollectionIds> collectionIds(
         CallContext context, ListCollectionIds request) {
       return CompletableFuture.completedFuture(new CollectionIds(List.of()));
+    }
+
+    @Override
+    public CompletableFuture<PrincipalTags> principalTags(
+        CallContext context, FindPrincipalTags request) {
+      return unexpectedCall();
+    }
+
+    @Override
+    public CompletableFuture<PrincipalList> principals(
+        CallContext context, ListPrincipals request) {
+      return unexpectedCall();
     }
 
     private static <T> CompletableFuture<T> unexpectedCall() {

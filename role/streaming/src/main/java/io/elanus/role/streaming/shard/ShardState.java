@@ -76,6 +76,7 @@ public final class ShardState {
                 schema.version(),
                 List.of(bareKey)))
         .withPartitions(List.of())
+        .withPolicies(List.of())
         .withOptions(new CollectionMeta.Options(collection.options().consistency(), Map.of()));
   }
 

@@ -1,0 +1,143 @@
+package io.elanus.role.proxy.access;
+
+import io.elanus.base.config.Booleans;
+import io.elanus.base.loop.LoopThread;
+import io.elanus.base.memory.SharedCache;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.engine.expr.parse.FilterSizeEstimator;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.cache.CollectionCache;
+import io.elanus.role.proxy.plan.RowRules;
+import io.elanus.role.proxy.plan.RowScope;
+import io.elanus.wire.access.Caller;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.RowPolicy;
+import io.elanus.wire.meta.RowSecurity;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/// Decides which rows a request may touch. It attaches the decision to the request's copy of the
+/// collection, without which a collection with `rls.enabled` can be neither read nor written.
+///
+/// The rules of a principal are cached for one version of the collection, which every change of
+/// policies or tags ends.
+///
+/// Thread-safe.
+public final class RowPolicyEnforcer {
+  private final Authorizer authorizer;
+  private final CollectionCache collections;
+  private final CatalogService catalog;
+  private final SharedCache cache;
+
+  private record Key(Object version, String principal, RowPolicy.Action action)
+      implements SharedCache.Key<RowRules> {}
+
+  public RowPolicyEnforcer(
+      Authorizer authorizer,
+      CollectionCache collections,
+      CatalogService catalog,
+      SharedCache cache) {
+    this.authorizer = authorizer;
+    this.collections = collections;
+    this.catalog = catalog;
+    this.cache = cache;
+  }
+
+  /// Returns `collection` as the caller may see it in a request of the kind `action`. Fails with
+  /// PRIVILEGE_NOT_PERMITTED if the request has no principal or no policy applies to it, and with a
+  /// [io.elanus.role.proxy.api.PermissionDenied] if it may not skip the policies.
+  public CompletableFuture<CachedCollection> scope(
+      CallContext context, CachedCollection collection, RowPolicy.Action action) {
+    if (!collection.needsScope()) {
+      return CompletableFuture.completedFuture(collection);
+    }
+    Caller caller = context.caller();
+    RowSecurity security = RowSecurity.of(collection.meta());
+    if (caller.claim().skipsPolicies()) {
+      checkNotForced(security);
+      return authorizer
+          .requireSkip(context, collection.id())
+          .thenApply(_ -> collection.scopedTo(RowScope.ALL));
+    }
+    String principal = principalOf(caller, security);
+    caller.account().markRestricted();
+    Key key = new Key(collection.version(), principal, action);
+    RowRules rules = cache.get(key);
+    return rules == null
+        ? load(context, collection, key)
+        : CompletableFuture.completedFuture(collection.scopedTo(new RowScope(rules)));
+  }
+
+  /// Rejects an import job into a collection with policies, unless its `options` ask to skip them.
+  public static void checkImport(CollectionMeta collection, Map<String, String> options) {
+    RowSecurity security = RowSecurity.of(collection);
+    if (security.isEnabled()) {
+      if (!Booleans.isTrue(options.get("skip_rls"))) {
+        throw RowScope.denial(
+            "an import job cannot apply the policies; set its option skip_rls, or insert the rows");
+      }
+      checkNotForced(security);
+    }
+  }
+
+  private static void checkNotForced(RowSecurity security) {
+    if (security.isForced()) {
+      throw RowScope.denial("skip_rls is not allowed, because " + RowSecurity.FORCE + " is set");
+    }
+  }
+
+  private static String principalOf(Caller caller, RowSecurity security) {
+    if (!security.principalIsUser()) {
+      if (caller.claim().principal().isEmpty()) {
+        throw RowScope.denial("the request needs rls_principal or skip_rls");
+      }
+    } else if (caller.user().isEmpty() || !caller.principal().equals(caller.user())) {
+      throw RowScope.denial(
+          "the principal must be the user who has signed in, because "
+              + RowSecurity.PRINCIPAL_IS_USER
+              + " is set");
+    }
+    return caller.principal();
+  }
+
+  private CompletableFuture<CachedCollection> load(
+      CallContext context, CachedCollection collection, Key key) {
+    CollectionMeta meta = collection.meta();
+    if (meta.policies().stream().noneMatch(policy -> policy.actions().contains(key.action))) {
+      throw RowScope.denial("no policy applies to " + key.action.wireName());
+    }
+    var template = new RowRules.Template(meta, key.action);
+    if (!template.readsTags()) {
+      return CompletableFuture.completedFuture(
+          remember(collection, key, template.bind(key.principal, Map.of())));
+    }
+    return catalog
+        .principalTags(context, new CatalogService.FindPrincipalTags(meta.id(), key.principal))
+        .thenComposeAsync(
+            found ->
+                collections
+                    .byId(context, meta.id())
+                    .thenCompose(current ->
+                        // Older policies with newer tags could allow what neither state did.
+                        current.meta().policies().equals(meta.policies())
+                                && RowSecurity.of(current.meta()).equals(RowSecurity.of(meta))
+                            ? CompletableFuture.completedFuture(
+                                remember(
+                                    collection, key, template.bind(key.principal, found.tags())))
+                            : scope(context, current, key.action)),
+            LoopThread::offload);
+  }
+
+  private CachedCollection remember(CachedCollection collection, Key key, RowRules rules) {
+    CollectionSchema schema = collection.schema();
+    cache.put(
+        key,
+        rules,
+        2L * key.principal.length()
+            + FilterSizeEstimator.ofCached(rules.using().text(), rules.using().expr(), schema)
+            + FilterSizeEstimator.ofCached("", rules.check(), schema));
+    return collection.scopedTo(new RowScope(rules));
+  }
+}

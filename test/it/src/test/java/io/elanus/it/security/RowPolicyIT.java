@@ -1,0 +1,344 @@
+package io.elanus.it.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import io.elanus.server.embedded.Elanus;
+import io.elanus.wire.access.Operation;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
+import io.elanus.wire.proto.newer.RestoreSnapshotRequest;
+import io.elanus.wire.proto.newer.RestoreSnapshotResponse;
+import io.elanus.wire.proto.newer.SnapshotsGrpc;
+import io.grpc.CallOptions;
+import io.grpc.ClientInterceptors;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.Metadata;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Walks through the operation table with a user who has every privilege but those on row policies.
+/// `test_row_policies.py` compares the rows that requests touch with a model.
+@Timeout(value = 120, unit = TimeUnit.SECONDS)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class RowPolicyIT {
+  private static final String ROOT = "root:root-secret";
+  private static final String APP = "app:app-secret";
+  private static final String ROW = "'data':[{'id':1,'vector':[1,0],'tenant':'app'}]";
+
+  /// The operations that apply the policies, with the route and the body of a request.
+  private static final Map<Operation, String> APPLY =
+      Map.of(
+          Operation.INSERT, "entities/insert " + ROW,
+          Operation.UPSERT, "entities/upsert " + ROW,
+          Operation.DELETE, "entities/delete 'filter':'id in [2]'",
+          Operation.QUERY, "entities/query 'filter':'id > 0'",
+          Operation.SEARCH, "entities/search 'data':[[1,0]]",
+          Operation.HYBRID_SEARCH,
+              "entities/hybrid_search 'search':[{'data':[[1,0]],'annsField':'vector','limit':5}],'rerank':{'strategy':'rrf'}");
+
+  /// The operations that need the privilege to skip them.
+  private static final Map<Operation, String> BYPASS =
+      Map.of(
+          Operation.IMPORT, "jobs/import/create 'files':[['a.json']],'options':{'skip_rls':'true'}",
+          Operation.CREATE_SNAPSHOT, "jobs/snapshot/create 'snapshotName':'t'",
+          Operation.EXPORT_SNAPSHOT, "jobs/snapshot/export 'snapshotName':'s','targetS3Path':'out'",
+          Operation.TRUNCATE_COLLECTION, "collections/truncate 'dbName':'default'",
+          Operation.DROP_COLLECTION, "collections/drop 'dbName':'default'",
+          Operation.DROP_PARTITION, "partitions/drop 'partitionName':'p'",
+          Operation.ALTER_COLLECTION_SCHEMA, "collections/fields/drop 'fieldName':'note'",
+          Operation.ALTER_COLLECTION,
+              "collections/alter_properties 'properties':{'collection.ttl.seconds':'1'}");
+
+  /// Operations on rows for which only administrators, who may skip the policies, have a privilege.
+  private static final String ADMINISTRATIVE =
+      "CreateReplicateStream DumpMessages ManageReplication VerifyStorage RepairStorage UndropCollection PurgeCollection Unknown";
+
+  /// `Dummy` runs a Query, an import job ends under the conditions of its start, and a secondary is
+  /// added by administrators. The restores are tested below, and keep the policies.
+  private static final String INDIRECT =
+      "Dummy EndImport UpdateReplicateConfiguration RestoreSnapshot RestoreExternalSnapshot";
+
+  /// A new operation belongs here only if it neither returns nor changes the values of rows.
+  private static final String WITHOUT_ROWS =
+      """
+      CreateRowPolicy UpdateRowPolicy DropRowPolicy ListRowPolicies SetRLSPrincipalTags SkipRLS
+      GetRLSPrincipalTags ListRLSPrincipals DeleteRLSPrincipalTags
+      RunAnalyzer AlterDatabase CreateDatabase DescribeDatabase DropDatabase ListDatabases
+      AddCollectionField AddCollectionFunction AddCollectionStructField AlterAlias
+      AlterCollectionField AlterCollectionFunction BatchDescribeCollection CreateAlias
+      CreateCollection CreatePartition DescribeAlias DescribeCollection DropAlias
+      DropCollectionFunction GetCollectionStatistics GetLoadState GetLoadingProgress
+      GetPartitionStatistics HasCollection HasPartition ListAliases LoadCollection LoadPartitions
+      ReleaseCollection ReleasePartitions RenameCollection ShowCollections ShowPartitions
+      AlterIndex CreateIndex DescribeIndex DescribeSegmentIndexData DropIndex
+      GetIndexBuildProgress GetIndexState GetIndexStatistics ListIndexedSegment Flush FlushAll
+      GetCompactionState GetCompactionStateWithPlans GetFlushAllState GetFlushState
+      GetPersistentSegmentInfo GetQuerySegmentInfo ManualCompaction DescribeSnapshot DropSnapshot
+      GetImportState GetRestoreSnapshotState ListImportTasks ListImports ListRestoreSnapshotJobs
+      ListSnapshots PinSnapshotData UnpinSnapshotData AddUserTags AlterRole BackupRBAC
+      CreateCredential CreatePrivilegeGroup CreateRole DeleteCredential DeleteUserTags
+      DropPrivilegeGroup DropRole GetUserTags ListCredUsers ListPrivilegeGroups ListUsersWithTag
+      OperatePrivilege OperatePrivilegeGroup OperatePrivilegeV2 OperateUserRole RestoreRBAC
+      SelectGrant SelectRole SelectUser UpdateCredential AddFileResource AllocTimestamp
+      CalcDistance CheckHealth Connect CreateResourceGroup DescribeResourceGroup DropResourceGroup
+      GetComponentStates GetMetrics GetQuotaMetrics GetReplicas GetReplicateConfiguration
+      GetReplicateInfo GetVersion ListFileResources ListResourceGroups LoadBalance
+      ListDroppedCollections UpgradeCluster DescribeModel InstallModel RegisterLink
+      RemoveFileResource ReplicateMessage TransferNode TransferReplica UpdateResourceGroups
+      """;
+
+  private final HttpClient http = HttpClient.newHttpClient();
+  private Elanus db;
+  private Path directory;
+
+  @BeforeAll
+  void start(@TempDir Path data) throws Exception {
+    directory = data;
+    db = open();
+    ok(ROOT, "users/create", "'userName':'app','password':'app-secret'");
+    ok(ROOT, "roles/create", "'roleName':'app'");
+    ok(ROOT, "users/grant_role", "'userName':'app','roleName':'app'");
+    ok(ROOT, "privilege_groups/create", "'privilegeGroupName':'rest'");
+    ok(
+        ROOT,
+        "privilege_groups/add_privileges_to_group",
+        "'privilegeGroupName':'rest','privileges':['RestoreSnapshot']");
+    for (String group : List.of("CollectionReadWrite", "DatabaseAdmin", "ClusterAdmin", "rest")) {
+      ok(
+          ROOT,
+          "roles/grant_privilege_v2",
+          "'roleName':'app','dbName':'*','collectionName':'*','privilege':'" + group + "'");
+    }
+    create("c", "true");
+    ok(ROOT, "partitions/create", "'collectionName':'c','partitionName':'p'");
+    ok(ROOT, "jobs/snapshot/create", "'collectionName':'c','snapshotName':'s'");
+  }
+
+  private Elanus open() throws IOException {
+    return Elanus.start(
+        directory,
+        Map.of(
+            "common.security.authorizationEnabled",
+            "true",
+            "common.security.defaultRootPassword",
+            "root-secret"));
+  }
+
+  @AfterAll
+  void stop() {
+    http.close();
+    db.close();
+  }
+
+  private void create(String name, String isEnabled) throws Exception {
+    String collection = "'collectionName':'" + name + "',";
+    ok(
+        ROOT,
+        "collections/create",
+        collection
+            + """
+            'consistencyLevel':'Strong','indexParams':[{'fieldName':'vector','metricType':'L2'}],'schema':{'fields':[
+              {'fieldName':'id','dataType':'Int64','isPrimary':true},
+              {'fieldName':'vector','dataType':'FloatVector','elementTypeParams':{'dim':2}},
+              {'fieldName':'note','dataType':'Bool','nullable':true},
+              {'fieldName':'tenant','dataType':'VarChar','elementTypeParams':{'max_length':9}}]}
+            """);
+    ok(
+        ROOT,
+        "entities/insert",
+        collection
+            + "'data':[{'id':8,'vector':[1,0],'tenant':'ann'},{'id':9,'vector':[1,0],'tenant':'bob'}]");
+    ok(
+        ROOT,
+        "collections/alter_properties",
+        collection + "'properties':{'rls.enabled':'" + isEnabled + "'}");
+  }
+
+  private void protect(String name) throws Exception {
+    String collection = "'collectionName':'" + name + "',";
+    ok(ROOT, "collections/alter_properties", collection + "'properties':{'rls.enabled':'true'}");
+    ok(
+        ROOT,
+        "row_policies/create",
+        collection
+            + "'policyName':'p','actions':['query'],'usingExpr':\"tenant == $current_principal_tags['t']\"");
+    ok(ROOT, "principals/set_tags", collection + "'principalName':'app','tags':{'t':'ann'}");
+  }
+
+  private JsonObject post(String token, String route, String members) throws Exception {
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create(db.uri() + "/v2/vectordb/" + route))
+            .header("Authorization", "Bearer " + token)
+            .POST(
+                HttpRequest.BodyPublishers.ofString(
+                    JsonParser.parseString("{" + members + "}").toString()))
+            .build();
+    return JsonParser.parseString(http.send(request, HttpResponse.BodyHandlers.ofString()).body())
+        .getAsJsonObject();
+  }
+
+  private String ok(String token, String route, String members) throws Exception {
+    JsonObject response = post(token, route, members);
+    assertThat(response.get("code").getAsInt()).as("%s: %s", route, response).isZero();
+    return response.get("data").toString();
+  }
+
+  private String failure(String request, String more) throws Exception {
+    String[] parts = request.split(" ", 2);
+    return post(APP, parts[0], "'collectionName':'c'," + parts[1] + more).toString();
+  }
+
+  private void assertSeesOnlyAnn(String collection, String more) throws Exception {
+    ok(ROOT, "collections/load", "'collectionName':'" + collection + "'");
+    assertThat(
+            ok(
+                APP,
+                "entities/query",
+                "'collectionName':'" + collection + "','consistencyLevel':'Strong'" + more))
+        .contains("ann")
+        .doesNotContain("bob");
+  }
+
+  @Test
+  void everyOperationIsClassified() {
+    List<String> classified =
+        new ArrayList<>(
+            List.of(String.join(" ", ADMINISTRATIVE, INDIRECT, WITHOUT_ROWS).split("\\s+")));
+    Stream.concat(APPLY.keySet().stream(), BYPASS.keySet().stream())
+        .forEach(operation -> classified.add(operation.wireName()));
+
+    assertThat(Stream.of(Operation.values()).map(Operation::wireName))
+        .containsExactlyInAnyOrderElementsOf(classified);
+    assertThat(ADMINISTRATIVE.split(" "))
+        .allSatisfy(name -> {
+          assertThat(Operation.of(name).privileges()).isEmpty();
+          assertThat(Operation.of(name).policy()).isEqualTo(Operation.Policy.PRIVILEGED);
+        });
+  }
+
+  @Test
+  void operationsOnRowsNeedAPolicyOrThePrivilegeToSkipIt() throws Exception {
+    for (String request : APPLY.values()) {
+      assertThat(failure(request, "")).contains("needs rls_principal");
+      assertThat(failure(request, ",'rlsPrincipal':'app'")).contains("no policy applies");
+      assertThat(failure(request, ",'skipRls':true")).contains("PrivilegeSkipRLS");
+    }
+    for (String request : BYPASS.values()) {
+      assertThat(failure(request, "")).as(request).contains("PrivilegeSkipRLS");
+    }
+    assertThat(
+            post(
+                    ROOT,
+                    "jobs/import/create",
+                    "'collectionName':'c','files':[['a.json']],'options':{'rls_principal':'ann'}")
+                .toString())
+        .contains("cannot apply the policies");
+  }
+
+  @Test
+  void changingOrReadingPoliciesNeedsItsOwnPrivilege() throws Exception {
+    for (String request :
+        List.of(
+            "collections/alter_properties 'properties':{'rls.enabled':'false'}",
+            "collections/drop_properties 'propertyKeys':['rls.enabled']",
+            "row_policies/create 'policyName':'all','actions':['query'],'usingExpr':'true'",
+            "principals/set_tags 'principalName':'app','tags':{'t':'bob'}")) {
+      assertThat(failure(request, "")).contains("PrivilegeManageRLS");
+    }
+    assertThat(failure("principals/get_tags 'principalName':'app'", ""))
+        .contains("PrivilegeViewRLS");
+  }
+
+  @Test
+  void bindsThePrincipalToTheUserAndSurvivesARestart() throws Exception {
+    create("bound", "false");
+    protect("bound");
+    ok(
+        ROOT,
+        "collections/alter_properties",
+        "'collectionName':'bound','properties':{'elanus.rls.principalIsUser':'true'}");
+    db.close();
+    db = open();
+
+    assertSeesOnlyAnn("bound", "");
+    assertThat(
+            post(APP, "entities/query", "'collectionName':'bound','rlsPrincipal':'other'")
+                .toString())
+        .contains("must be the user");
+    assertThat(ok(ROOT, "principals/list", "'collectionName':'bound'")).isEqualTo("[\"app\"]");
+  }
+
+  @Test
+  void aSuccessorTakesOverThePoliciesAndTags() throws Exception {
+    create("old", "false");
+    protect("old");
+    create("next", "false");
+    String replace = "'collectionName':'old','successorName':'next'";
+
+    assertThat(post(APP, "collections/replace", replace).toString()).contains("PrivilegeSkipRLS");
+    ok(ROOT, "collections/replace", replace);
+
+    assertSeesOnlyAnn("old", ",'rlsPrincipal':'app'");
+  }
+
+  @Test
+  void theCopyOfAnEarlierSnapshotHasTheCurrentPoliciesAndTags() throws Exception {
+    create("source", "false");
+    ok(ROOT, "jobs/snapshot/create", "'collectionName':'source','snapshotName':'s'");
+    protect("source");
+    ManagedChannel channel =
+        ManagedChannelBuilder.forTarget(URI.create(db.uri()).getAuthority()).usePlaintext().build();
+    try {
+      assertThatThrownBy(() -> restore(channel, APP)).hasMessageContaining("PrivilegeSkipRLS");
+      String job = "'jobId':'" + restore(channel, ROOT).getJobId() + "'";
+      while (!ok(ROOT, "jobs/snapshot/describe", job).contains("Completed")) {
+        new CompletableFuture<Void>().completeOnTimeout(null, 20, TimeUnit.MILLISECONDS).join();
+      }
+    } finally {
+      channel.shutdownNow();
+    }
+
+    assertSeesOnlyAnn("copy", ",'rlsPrincipal':'app'");
+  }
+
+  private static RestoreSnapshotResponse restore(ManagedChannel channel, String token) {
+    Metadata headers = new Metadata();
+    headers.put(
+        Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
+        Base64.getEncoder().encodeToString(token.getBytes(StandardCharsets.UTF_8)));
+    return ClientCalls.blockingUnaryCall(
+        ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers)),
+        SnapshotsGrpc.getRestoreSnapshotMethod().toBuilder()
+            .setFullMethodName(MilvusServiceGrpc.SERVICE_NAME + "/RestoreSnapshot")
+            .build(),
+        CallOptions.DEFAULT,
+        RestoreSnapshotRequest.newBuilder()
+            .setCollectionName("source")
+            .setName("s")
+            .setTargetCollectionName("copy")
+            .build());
+  }
+}
