@@ -340,3 +340,24 @@ def test_a_quota_that_stops_the_sources_writes_is_set_at_the_handover(source, se
     warnings = server.run("migrate", "--from", source.uri, "--collection", followed, "--collection", created, "--final").stderr
     assert warnings.count(f"{quota} is 0") == 2
     assert all(contents(server, name) == contents(source, name) and properties(server, name)[quota] == "0" for name in (followed, created))
+
+
+def test_copies_row_policies_and_follows_their_changes(source, server):
+    name, client, copy = create(source, range(4)), MilvusClient(source.uri), MilvusClient(server.uri)
+    client.alter_collection_properties(name, {"rls.enabled": "true"})
+    client.create_row_policy(name, "own", "permissive", ["query"], using_expr="id in $current_principal_tags['keys']")
+    client.set_rls_principal_tags(name, "ann", {"keys": [0], "old": 1})
+    client.set_rls_principal_tags(name, "bob", {"keys": [1]})
+    migrate(server, source.uri, name)
+    client.delete_rls_principal_tags(name, "bob")
+    client.delete_rls_principal_tags(name, "ann", ["old"])
+    client.set_rls_principal_tags(name, "ann", {"keys": [2, 3]})
+    client.create_row_policy(name, "limit", "restrictive", ["query"], using_expr="not (id == 3)")
+
+    migrate(server, source.uri, name, "--final")
+
+    assert copy.list_row_policies(name) == client.list_row_policies(name)
+    assert copy.list_rls_principals(name) == ["ann"]
+    assert copy.get_rls_principal_tags(name, "ann") == {"keys": [2, 3]}
+    assert [row["id"] for row in server.json("query", name, "--principal", "ann")] == [2]
+    assert len(copy.query(name, "id >= 0", skip_rls=True)) == 4

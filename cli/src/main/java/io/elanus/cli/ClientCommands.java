@@ -47,6 +47,11 @@ public final class ClientCommands {
       """;
   private static final String DATABASE_HELP =
       "  --db NAME              The database (default: default).\n";
+  private static final String PRINCIPAL_HELP =
+      """
+        --principal NAME       The principal to which row policies apply.
+        --skip-rls             Bypasses the row policies; needs the privilege SkipRLS.
+      """;
   private static final String JSON_HELP =
       "  --json                 Prints the result as JSON. Messages and progress go to stderr.\n";
 
@@ -111,6 +116,7 @@ public final class ClientCommands {
     return command.help()
         + CONNECTION_HELP
         + (command.options().contains("db=") ? DATABASE_HELP : "")
+        + (command.options().contains("principal=") ? PRINCIPAL_HELP : "")
         + (command.options().contains("json") ? JSON_HELP : "")
         + "\nExit status: 0 on success, 1 on failure, 2 on a usage error.\n";
   }

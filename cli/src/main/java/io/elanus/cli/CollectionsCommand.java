@@ -1,11 +1,13 @@
 package io.elanus.cli;
 
+import io.elanus.base.config.Booleans;
 import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.cli.client.ApiClient;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.RemoteCollection;
 import io.elanus.cli.terminal.Progress;
 import io.elanus.cli.terminal.Terminal;
+import io.elanus.wire.meta.RowSecurity;
 import java.util.List;
 import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
@@ -74,8 +76,18 @@ public final class CollectionsCommand implements Command {
     String load = described.path("load").asString();
     boolean isLoaded = load.equals("LoadStateLoaded");
     boolean isPartial = ResultRows.isPartlyLoaded(described);
-    // A query would reopen every idle collection, and omit released partitions.
-    boolean isExact = isLoaded && !isPartial && !described.path("closed").asBoolean(false);
+    // A query would reopen every idle collection, omit released partitions, and need a principal
+    // under row policies.
+    boolean isExact =
+        isLoaded
+            && !isPartial
+            && !described.path("closed").asBoolean(false)
+            && described
+                .path("properties")
+                .valueStream()
+                .noneMatch(each ->
+                    each.path("key").asString("").equals(RowSecurity.ENABLED)
+                        && Booleans.isTrue(each.path("value").asString("")));
     JsonNode rows =
         isExact
             ? collection

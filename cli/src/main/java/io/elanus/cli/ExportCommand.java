@@ -49,7 +49,7 @@ final class ExportCommand implements Command {
 
   @Override
   public List<String> options() {
-    return List.of("db=", "json", "output=", "filter=", "force");
+    return List.of("db=", "principal=", "skip-rls", "json", "output=", "filter=", "force");
   }
 
   @Override

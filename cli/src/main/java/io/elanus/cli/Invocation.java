@@ -4,6 +4,7 @@ import io.elanus.cli.client.ApiClient;
 import io.elanus.cli.client.Endpoint;
 import io.elanus.cli.client.RemoteCollection;
 import io.elanus.cli.terminal.Terminal;
+import io.elanus.wire.access.PrincipalClaim;
 import io.elanus.wire.meta.DatabaseMeta;
 import java.nio.file.Path;
 import java.util.List;
@@ -122,7 +123,9 @@ public final class Invocation implements AutoCloseable {
   /// Returns a client of the server that `--uri` names.
   public ApiClient client() {
     String token = setting("token", "ELANUS_TOKEN", "");
-    return client(setting("uri", "ELANUS_URI", DEFAULT_URI), token, "");
+    checkExclusive("principal", "skip-rls");
+    return client(setting("uri", "ELANUS_URI", DEFAULT_URI), token, "")
+        .withClaim(new PrincipalClaim(option("principal", ""), has("skip-rls")));
   }
 
   /// Returns a client of `uri`, with the TLS files of the options that start with `prefix`.

@@ -30,7 +30,8 @@ final class QueryCommand implements Command {
 
   @Override
   public List<String> options() {
-    return List.of("db=", "json", "filter=", "limit=", "output=", "count");
+    return List.of(
+        "db=", "principal=", "skip-rls", "json", "filter=", "limit=", "output=", "count");
   }
 
   @Override

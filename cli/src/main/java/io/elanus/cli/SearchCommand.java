@@ -66,7 +66,8 @@ final class SearchCommand implements Command {
 
   @Override
   public List<String> options() {
-    return List.of("db=", "json", "limit=", "filter=", "field=", "output=");
+    return List.of(
+        "db=", "principal=", "skip-rls", "json", "limit=", "filter=", "field=", "output=");
   }
 
   @Override

@@ -5,6 +5,8 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.common.ingest.ExactJson;
+import io.elanus.frontend.rest.convert.RestCall;
+import io.elanus.wire.access.PrincipalClaim;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.milvus.ListDatabasesRequest;
@@ -80,6 +82,7 @@ public final class ApiClient implements AutoCloseable {
   private final Endpoint endpoint;
   private final String tokenOption;
   private final String requestPrefix;
+  private final PrincipalClaim claim;
   private final AtomicLong requests = new AtomicLong();
 
   /// The client whose connections this one uses, or null if it has its own.
@@ -92,11 +95,16 @@ public final class ApiClient implements AutoCloseable {
   ///
   /// @param tokenOption the option that sets the token, such as `--token`, for error messages
   public ApiClient(Endpoint endpoint, String tokenOption) {
-    this(endpoint, tokenOption, /* requestPrefix= */ "", /* owner= */ null);
+    this(endpoint, tokenOption, /* requestPrefix= */ "", PrincipalClaim.NONE, /* owner= */ null);
   }
 
   private ApiClient(
-      Endpoint endpoint, String tokenOption, String requestPrefix, @Nullable ApiClient owner) {
+      Endpoint endpoint,
+      String tokenOption,
+      String requestPrefix,
+      PrincipalClaim claim,
+      @Nullable ApiClient owner) {
+    this.claim = claim;
     this.endpoint = endpoint;
     this.tokenOption = tokenOption;
     this.requestPrefix = requestPrefix;
@@ -106,7 +114,13 @@ public final class ApiClient implements AutoCloseable {
   /// Returns a view of this client whose gRPC calls have distinct request ids that begin with
   /// `prefix`. It need not be closed.
   ApiClient withRequestIds(String prefix) {
-    return new ApiClient(endpoint, tokenOption, prefix, this);
+    return new ApiClient(endpoint, tokenOption, prefix, claim, this);
+  }
+
+  /// Returns a view of this client whose requests on rows make the claim `other`. It need not be
+  /// closed.
+  public ApiClient withClaim(PrincipalClaim other) {
+    return new ApiClient(endpoint, tokenOption, requestPrefix, other, this);
   }
 
   /// Returns a new client of another server, with the same TLS files. The caller closes it.
@@ -158,7 +172,9 @@ public final class ApiClient implements AutoCloseable {
           requestPrefix + requests.incrementAndGet());
     }
     return ClientInterceptors.intercept(
-        connection(), MetadataUtils.newAttachHeadersInterceptor(headers));
+        connection(),
+        MetadataUtils.newAttachHeadersInterceptor(headers),
+        new ClaimInterceptor(claim));
   }
 
   private <R extends Message> R checked(Supplier<R> call) {
@@ -262,6 +278,10 @@ public final class ApiClient implements AutoCloseable {
 
   /// Calls a route of the REST API, such as `collections/list`, and returns the response's `data`.
   public JsonNode rest(String route, ObjectNode body) {
+    if (route.startsWith("entities/") && !claim.equals(PrincipalClaim.NONE)) {
+      body.put(RestCall.PRINCIPAL, claim.principal())
+          .put(RestCall.SKIP_POLICIES, claim.skipsPolicies());
+    }
     HttpRequest.Builder request =
         HttpRequest.newBuilder(uri().resolve("/v2/vectordb/" + route))
             .timeout(TIMEOUT)

@@ -107,6 +107,8 @@ public final class ImportCommand implements Command {
   public List<String> options() {
     return List.of(
         "db=",
+        "principal=",
+        "skip-rls",
         "json",
         "collection=",
         "include=",

@@ -9,6 +9,7 @@ import io.elanus.cli.client.ApiClient;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.RemoteCollection;
 import io.elanus.cli.terminal.Terminal;
+import io.elanus.wire.access.PrincipalClaim;
 import io.elanus.wire.meta.MigrationLock;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,8 +71,11 @@ public final class MigrateCommand implements Command {
   @Override
   public boolean run(Invocation invocation) {
     String sourceToken = invocation.setting("from-token", "MILVUS_TOKEN", "");
-    ApiClient source = invocation.client(invocation.required("from"), sourceToken, "from-");
-    ApiClient target = invocation.client();
+    ApiClient source =
+        invocation
+            .client(invocation.required("from"), sourceToken, "from-")
+            .withClaim(PrincipalClaim.SKIP);
+    ApiClient target = invocation.client().withClaim(PrincipalClaim.SKIP);
     List<String> databases =
         invocation.has("db") || invocation.has("collection")
             ? List.of(invocation.database())

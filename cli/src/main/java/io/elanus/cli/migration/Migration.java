@@ -10,6 +10,7 @@ import io.elanus.cli.client.RowScanner;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.MigrationLock;
+import io.elanus.wire.meta.RowSecurity;
 import io.elanus.wire.meta.WritePolicy;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
@@ -140,6 +141,8 @@ final class Migration implements AutoCloseable {
     if (PropertyKeys.ttlMs(definition.properties()) > 0) {
       terminal.note("warning: the time to live of the rows starts again in " + target);
     }
+    new RemotePolicies(source)
+        .copyTo(new RemotePolicies(target), RowSecurity.of(definition.properties()).isEnabled());
     target.createParts(definition, terminal::note);
     target.load(terminal);
     return options.isFinal() ? runLastPass(timeField, earlier) : runPass(timeField, earlier);

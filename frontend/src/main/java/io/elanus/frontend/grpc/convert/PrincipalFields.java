@@ -14,8 +14,8 @@ import io.elanus.wire.proto.milvus.UpsertRequest;
 import java.util.List;
 import java.util.Map;
 
-/// Reads `rls_principal` and `skip_rls`, which Milvus 3 added to the requests on rows, and which
-/// therefore arrive as unknown fields.
+/// Reads and writes `rls_principal` and `skip_rls`, which Milvus 3 added to the requests on rows,
+/// and which therefore arrive as unknown fields.
 ///
 /// Thread-safe.
 public final class PrincipalFields {
@@ -45,6 +45,20 @@ public final class PrincipalFields {
       }
     }
     return claim;
+  }
+
+  /// Returns `request` with the fields of `claim`, if it is a request on rows.
+  public static Message write(Message request, PrincipalClaim claim) {
+    Integer number = NUMBERS.get(request.getClass());
+    if (number == null || claim.equals(PrincipalClaim.NONE)) {
+      return request;
+    }
+    UnknownFieldSet fields =
+        UnknownFieldSet.newBuilder()
+            .mergeLengthDelimitedField(number, ByteString.copyFromUtf8(claim.principal()))
+            .mergeVarintField(number + 1, claim.skipsPolicies() ? 1 : 0)
+            .build();
+    return request.toBuilder().mergeUnknownFields(fields).build();
   }
 
   private static PrincipalClaim readOwn(Message request) {

@@ -87,8 +87,9 @@ export async function metrics() {
 /** Returns the number of rows, which is exact if the collection is open and otherwise includes deleted rows. */
 export async function countRows(dbName, collection) {
   const request = {dbName, collectionName: collection.collectionName};
-  // A query would reopen an idle collection, and omit released partitions.
-  if (!isLoaded(collection) || collection.closed || collection.partlyLoaded) {
+  // A query would reopen an idle collection, omit released partitions, and need a principal under row policies.
+  const hasPolicies = collection.properties?.some(({key, value}) => key === 'rls.enabled' && /^(true|t|1)$/i.test(value));
+  if (!isLoaded(collection) || collection.closed || collection.partlyLoaded || hasPolicies) {
     return {rows: (await rest('collections/get_stats', request)).rowCount, exact: false};
   }
   const [row] = await rest('entities/query', {...request, outputFields: ['count(*)'], consistencyLevel: 'Strong'});

@@ -10,6 +10,8 @@ import io.elanus.base.error.DbException;
 public record PrincipalClaim(String principal, boolean skipsPolicies) {
   public static final PrincipalClaim NONE = new PrincipalClaim("", /* skipsPolicies= */ false);
 
+  public static final PrincipalClaim SKIP = new PrincipalClaim("", /* skipsPolicies= */ true);
+
   /// The longest name of a principal, in characters.
   public static final int MAX_LENGTH = 256;
 
