@@ -291,6 +291,9 @@ public final class ApiClient implements AutoCloseable {
     if (!endpoint.token().isEmpty()) {
       request.header("Authorization", "Basic " + encodedToken());
     }
+    if (!requestPrefix.isEmpty()) {
+      request.header("Client-Request-Id", requestPrefix + requests.incrementAndGet());
+    }
     return retrying(() -> {
       JsonNode response = send(request.build());
       int code = response.path("code").asInt(-1);

@@ -366,10 +366,11 @@ final class HttpExchange implements RequestScope.Carrier {
     QueryStringDecoder uri = new QueryStringDecoder(head.uri());
     Map<String, String> query = new TreeMap<>();
     uri.parameters().forEach((name, values) -> query.put(name, values.getLast()));
+    String requestId = headers.getOrDefault("client-request-id", "");
     CallContext context =
         new CallContext(
             scope.deadline(),
-            Long.toHexString(port.admission().rng().nextLong()),
+            requestId.isEmpty() ? Long.toHexString(port.admission().rng().nextLong()) : requestId,
             /* isClientRequestId= */ false,
             headers.getOrDefault("idempotency-key", "").strip(),
             Span.NONE,

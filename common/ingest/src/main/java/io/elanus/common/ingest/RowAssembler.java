@@ -11,6 +11,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
+import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.wire.meta.CollectionMeta;
 import java.nio.charset.StandardCharsets;
 import java.time.ZoneId;
@@ -35,6 +36,10 @@ public final class RowAssembler {
 
   private static final byte[] EMPTY_OBJECT = "{}".getBytes(StandardCharsets.UTF_8);
 
+  /// The highest limits that Milvus allows for a field.
+  private static final Map<String, Integer> HIGHEST_LIMITS =
+      Map.of(TypeParamKeys.MAX_LENGTH, 65_535, TypeParamKeys.MAX_CAPACITY, 4096);
+
   private final CollectionSchema schema;
   private final int rows;
 
@@ -43,6 +48,9 @@ public final class RowAssembler {
 
   /// Set by [#allowStoredDynamicKeys]. Only the length of the dynamic field is then checked.
   private boolean storedDynamicKeys;
+
+  /// Set by [#ofStored].
+  private boolean isStored;
 
   /// Resolves the columns against the schema, rejecting unknown and duplicate fields and function
   /// outputs that clients may not supply.
@@ -58,13 +66,15 @@ public final class RowAssembler {
   }
 
   /// Returns an assembler of rows that another collection has stored. They may have the outputs of
-  /// functions, and dynamic keys with the names of fields that were added later.
+  /// functions, dynamic keys with the names of fields that were added later, nulls in nullable
+  /// fields with a default, and values above a length or capacity that was lowered later.
   public static RowAssembler ofStored(
       CollectionMeta collection, List<NamedColumn> columns, int rows) {
     CollectionSchema schema = collection.schema();
     RowAssembler assembler =
         new RowAssembler(schema, collection.zone(), /* allowOutputs= */ true, columns, rows);
     assembler.allowStoredDynamicKeys(schema.nextVersion(List.of(), List.of(), List.of()));
+    assembler.isStored = true;
     return assembler;
   }
 
@@ -272,7 +282,7 @@ public final class RowAssembler {
   /// values.
   private Column completeColumn(FieldSchema field, Column input) {
     Column column = input;
-    if (column.hasNulls() && (field.defaultValue() != null || field.isDynamic())) {
+    if (column.hasNulls() && replacesNulls(field)) {
       column = withDefaults(field, column);
     } else if (column.hasNulls() && !field.isNullable() && !field.flags().functionOutput()) {
       throw DbException.invalid(
@@ -281,9 +291,21 @@ public final class RowAssembler {
     if (field.isDynamic() && storedDynamicKeys) {
       ColumnValidator.checkJsonLengths(field, column);
     } else {
-      ColumnValidator.check(field, column, schema);
+      ColumnValidator.check(isStored ? withHighestLimits(field) : field, column, schema);
     }
     return column;
+  }
+
+  private boolean replacesNulls(FieldSchema field) {
+    return field.isDynamic() || (field.defaultValue() != null && !(isStored && field.isNullable()));
+  }
+
+  private static FieldSchema withHighestLimits(FieldSchema field) {
+    Map<String, String> params = new TreeMap<>(field.typeParams());
+    HIGHEST_LIMITS.forEach((key, highest) ->
+        params.computeIfPresent(
+            key, (_, own) -> Integer.toString(Math.max(highest, Integer.parseInt(own)))));
+    return field.withTypeParams(params);
   }
 
   /// Converts a column to the field's type. Only float32 to half-precision vectors and integers of
@@ -347,8 +369,7 @@ public final class RowAssembler {
   /// Returns whether [#build] allocates the field's column instead of reusing the supplied one.
   public boolean isFilledIn(FieldSchema field) {
     Column column = supplied.get(field.name());
-    return column == null
-        || (column.hasNulls() && (field.defaultValue() != null || field.isDynamic()));
+    return column == null || (column.hasNulls() && replacesNulls(field));
   }
 
   public int rows() {

@@ -9,7 +9,8 @@ import io.elanus.base.error.ErrorCode;
 /// damage the work of its successor or of applications.
 ///
 /// The run inserts rows as its source has stored them. The rules for generated keys, function
-/// outputs, conflicts and dynamic keys do not apply to it, so it need not change any property.
+/// outputs, conflicts, defaults, lengths and dynamic keys do not apply to it, so it need not change
+/// the definition.
 ///
 /// A run identifies itself by its request ids. This prevents mistakes, and is not access control.
 public final class MigrationLock {

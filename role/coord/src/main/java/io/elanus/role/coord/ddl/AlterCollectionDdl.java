@@ -16,7 +16,6 @@ import io.elanus.role.coord.context.ClusterVersionStore;
 import io.elanus.role.coord.imports.ImportAdmission;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
-import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.meta.RowSecurity;
 import io.elanus.wire.meta.TtlValidator;
 import io.elanus.wire.meta.WarmupPolicy;
@@ -79,11 +78,10 @@ final class AlterCollectionDdl {
     }
   }
 
-  DdlPlan alterProperties(AlterCollection request, String requestId) {
+  DdlPlan alterProperties(AlterCollection request) {
     checkEitherSetOrDelete(request.set(), request.deleteKeys());
     PropertyKeys.checkTimezone(request.set());
     CollectionMeta meta = catalog.requireCollection(request.database(), request.name());
-    MigrationLock.checkNotOvertaken(meta, requestId);
     checkMaxFieldId(meta, request);
     TtlValidator.check(meta.schema(), meta.options().properties(), request.set());
     if (request.deleteKeys().contains(DdlPropertyRules.DYNAMIC_FIELD)) {

@@ -136,7 +136,7 @@ final class CatalogServiceImpl implements CatalogService {
     CompletableFuture<Void> advanced = adoptsKeys ? tso.advanceIdsToNow() : Futures.done();
     return advanced.thenCompose(_ ->
         runner.run(
-            context, request, _ -> alterations.alterProperties(request, context.requestId())));
+            context, request, alterations::alterProperties));
   }
 
   private CompletableFuture<DdlResponse> dropById(CallContext context, CollectionMeta target) {
@@ -172,7 +172,7 @@ final class CatalogServiceImpl implements CatalogService {
       case DdlRequest.UndropCollection r -> runner.run(context, r, collections::undrop);
       case DdlRequest.PurgeCollection r -> runner.run(context, r, retention::purge);
       case DdlRequest.TruncateCollection r ->
-          runner.run(context, r, _ -> collections.truncate(r, context.requestId()));
+          runner.run(context, r, collections::truncate);
       case DdlRequest.RenameCollection r -> runner.run(context, r, collections::rename);
       case DdlRequest.AlterCollection r -> alterProperties(context, r);
       case DdlRequest.AlterField r -> runner.run(context, r, alterations::alterField);
@@ -183,7 +183,7 @@ final class CatalogServiceImpl implements CatalogService {
       case DdlRequest.FenceWrites r -> fences.alter(context, r);
       case DdlRequest.CreatePartition r -> runner.run(context, r, partitions::create);
       case DdlRequest.DropPartition r ->
-          runner.run(context, r, _ -> partitions.drop(r, context.requestId()));
+          runner.run(context, r, partitions::drop);
       case DdlRequest.CreateAlias r -> runner.run(context, r, aliases::create);
       case DdlRequest.AlterAlias r -> runner.run(context, r, aliases::alter);
       case DdlRequest.DropAlias r -> runner.run(context, r, aliases::drop);

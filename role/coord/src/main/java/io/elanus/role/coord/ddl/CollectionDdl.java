@@ -25,7 +25,6 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.IndexMeta;
-import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.RowPolicy;
 import io.elanus.wire.meta.RowSecurity;
@@ -458,9 +457,8 @@ final class CollectionDdl {
     return DdlPlan.change(new Message.UndropCollection(owner, name));
   }
 
-  DdlPlan truncate(TruncateCollection request, String requestId) {
+  DdlPlan truncate(TruncateCollection request) {
     CollectionMeta meta = catalog.requireCollection(request.database(), request.name());
-    MigrationLock.checkWrite(meta, requestId);
     return DdlPlan.change(new Message.TruncateCollection(meta.id()));
   }
 

@@ -181,6 +181,7 @@ final class DdlRunner {
       }
     }
     verifyBindings(context.caller());
+    MigrationGuard.check(catalog, ddl.request(), context.requestId());
     return switch (ddl.check().get()) {
       case DdlPlan.NoOp() -> {
         handle.close();

@@ -13,7 +13,6 @@ import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
-import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CallContext;
@@ -54,7 +53,7 @@ final class ImportDdl {
     // Stays 0 if the request is a retry, which receives the original job's id.
     AtomicLong createdJobId = new AtomicLong();
     return runner
-        .run(context, request, _ -> check(request, context.requestId(), createdJobId))
+        .run(context, request, _ -> check(request, createdJobId))
         .whenComplete((response, failure) -> {
           imports.admission().release(collection.id());
           if (failure == null && response.jobId() != createdJobId.get()) {
@@ -104,9 +103,8 @@ final class ImportDdl {
     return meta;
   }
 
-  private DdlPlan check(Import request, String requestId, AtomicLong createdJobId) {
+  private DdlPlan check(Import request, AtomicLong createdJobId) {
     CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
-    MigrationLock.checkWrite(meta, requestId);
     Map<String, String> options = withConflictRule(meta, request.options());
     if (imports.mayBeDropped(meta.id())) {
       throw DbException.withMessagePrefix(

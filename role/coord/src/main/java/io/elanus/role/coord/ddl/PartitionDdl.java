@@ -8,7 +8,6 @@ import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.LoadMeta;
-import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.service.DdlRequest.CreatePartition;
 import io.elanus.wire.service.DdlRequest.DropPartition;
@@ -58,13 +57,12 @@ final class PartitionDdl {
             meta.id(), new PartitionMeta(new PartitionId(id), request.partition(), HybridTs.ZERO)));
   }
 
-  DdlPlan drop(DropPartition request, String requestId) {
+  DdlPlan drop(DropPartition request) {
     if (request.partition().equals(PartitionMeta.DEFAULT_NAME)) {
       throw DbException.invalid("default partition cannot be deleted");
     }
     CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
     checkNoPartitionKey(meta, "drop partition");
-    MigrationLock.checkWrite(meta, requestId);
     PartitionMeta partition = meta.partition(request.partition());
     if (partition == null) {
       return DdlPlan.NO_OP;

@@ -17,7 +17,6 @@ import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.role.proxy.validation.NameValidator;
-import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
@@ -66,16 +65,17 @@ public final class InsertTask {
         write,
         request,
         request.schemaTimestamp(),
-        collection ->
+        (collection, mode) ->
             mayUpsert
                 .apply(context, collection.id())
-                .thenCompose(mayReplace -> attempt(write, collection, request, mayReplace)));
+                .thenCompose(mayReplace -> attempt(write, collection, mode, request, mayReplace)));
   }
 
   /// Makes one attempt under one version of the schema.
   private CompletableFuture<WriteResponse> attempt(
       WalWriter.Write write,
       CachedCollection collection,
+      WriteMode mode,
       WriteRequest.Insert request,
       boolean mayReplace) {
     long bytes = WriteFootprint.ofConversion(collection, request.columns());
@@ -87,7 +87,20 @@ public final class InsertTask {
         collection,
         request.columns(),
         bytes,
-        () -> insert(write, collection, request, mayReplace));
+        () -> mode == WriteMode.COPY ? copy(write, collection, request) : insert(write, collection, request, mayReplace));
+  }
+
+  private CompletableFuture<WriteResponse> copy(
+      WalWriter.Write write, CachedCollection collection, WriteRequest.Insert request) {
+    RowAssembler rows =
+        RowAssembler.ofStored(collection.meta(), request.columns(), request.rowCount());
+    PartitionId partition = WriteSteps.resolvePartition(collection, request.partition());
+    return steps
+        .completeRows(write.context(), collection, rows)
+        .thenCompose(batch ->
+            collection.scope().hidesRows()
+                ? appendChecked(write, collection, partition, batch)
+                : append(write, collection, partition, batch));
   }
 
   private CompletableFuture<WriteResponse> insert(
@@ -95,15 +108,12 @@ public final class InsertTask {
       CachedCollection collection,
       WriteRequest.Insert request,
       boolean mayReplace) {
-    boolean isCopy = MigrationLock.isHolder(collection.meta(), write.context().requestId());
     RowAssembler rows =
-        isCopy
-            ? RowAssembler.ofStored(collection.meta(), request.columns(), request.rowCount())
-            : new RowAssembler(collection.meta(), request.columns(), request.rowCount());
+new RowAssembler(collection.meta(), request.columns(), request.rowCount());
     FieldSchema key = collection.primaryKey();
     boolean generate = key.isAutoId();
     if (generate && rows.has(key)) {
-      if (!isCopy && !collection.isEnabled(PropertyKeys.ALLOW_INSERT_AUTO_ID)) {
+      if (!collection.isEnabled(PropertyKeys.ALLOW_INSERT_AUTO_ID)) {
         // Milvus reports a supplied auto-id key as one column too many.
         int fields = collection.schema().fields().size();
         throw DbException.invalid("more fieldData has pass in", fields, fields + 1);
@@ -118,8 +128,7 @@ public final class InsertTask {
         generate
             ? WriteSteps.generateKeys(write, collection, rows)
             : CompletableFuture.completedFuture(null);
-    if (!isCopy
-        && collection.writePolicy().hasUniqueKeys()
+    if (collection.writePolicy().hasUniqueKeys()
         && (!generate || collection.isEnabled(PropertyKeys.ALLOW_INSERT_AUTO_ID))) {
       return generated.thenCompose(
           _ -> insertUnique(write, collection, partition, rows, mayReplace));

@@ -55,7 +55,7 @@ public final class UpsertTask {
             write,
             request,
             isPartial ? 0 : schemaTimestamp,
-            collection -> {
+            (collection, _) -> {
               latest.set(collection);
               return attempt(write, collection, request);
             })

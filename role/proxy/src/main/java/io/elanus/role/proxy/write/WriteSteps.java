@@ -17,14 +17,13 @@ import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.context.RequestRetrier;
 import io.elanus.role.proxy.validation.NameValidator;
-import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.RowPolicy;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
@@ -56,7 +55,7 @@ public final class WriteSteps {
     return bytes;
   }
 
-  /// Runs `work` with the cached schema. While the WAL rejects the write with
+  /// Runs `work` with the cached schema and the write's mode. While the WAL rejects the write with
   /// COLLECTION_SCHEMA_MISMATCH, refreshes the cache and retries; several attempts may be needed
   /// because the catalog lags behind the WAL.
   ///
@@ -66,7 +65,7 @@ public final class WriteSteps {
       WalWriter.Write write,
       WriteRequest request,
       long schemaTimestamp,
-      Function<CachedCollection, CompletableFuture<WriteResponse>> work) {
+      BiFunction<CachedCollection, WriteMode, CompletableFuture<WriteResponse>> work) {
     return write.execute(
         error -> isStale(error) && (schemaTimestamp == 0 || write.isPartlyApplied()),
         () ->
@@ -120,13 +119,13 @@ public final class WriteSteps {
       WriteRequest request,
       long schemaTimestamp,
       CachedCollection collection,
-      Function<CachedCollection, CompletableFuture<WriteResponse>> work) {
+      BiFunction<CachedCollection, WriteMode, CompletableFuture<WriteResponse>> work) {
     collection.view().requireRestored(); // The name may have been reused since the admission.
-    MigrationLock.checkWrite(collection.meta(), write.context().requestId());
+    WriteMode mode = WriteMode.of(collection.meta(), write.context().requestId());
     if (!write.isPartlyApplied()) {
       checkSchemaTimestamp(collection, schemaTimestamp);
     }
-    return work.apply(collection)
+    return work.apply(collection, mode)
         .whenComplete((_, failure) -> {
           if (failure != null && isStale(WireStatus.classify(failure))) {
             invalidateSchema(request, collection);
