@@ -13,7 +13,7 @@ from harness.process import Process, free_port, wait_for
 # Milvus 2.3 predates most of MilvusClient.
 pytestmark = pytest.mark.filterwarnings("ignore:.*ORM-style")
 ROWS, DIMENSION = 100_000 if LONG else 30_000, 128
-ODD_KEYS = ["", "a", 'quote"d', "back\\slash", "new\nline", "é", "\uffff", "😀"]
+ODD_KEYS = ["", "a", 'quote"d', "back\\slash", "new\nline", "é", "\uffff", "😀", "𠮷"]
 
 
 @pytest.fixture(scope="module")

@@ -6,13 +6,15 @@ import concurrent.futures
 import contextlib
 import itertools
 import json
+import random
+import urllib.request
 
 import grpc
 import pytest
-from pymilvus import DataType, MilvusClient
+from pymilvus import DataType, Function, FunctionType, MilvusClient, MilvusException
 from pymilvus.grpc_gen import milvus_pb2
 
-from harness import CallFailed
+from harness import LONG, SEED, CallFailed
 from harness.process import Process, wait_for
 from harness.server import standalone
 
@@ -30,7 +32,7 @@ def source(tmp_path_factory):
 def create(source, keys, database="default", **properties):
     name, client = next(NAMES), MilvusClient(source.uri, db_name=database)
     schema = client.create_schema().add_field("id", DataType.INT64, is_primary=True).add_field("vector", DataType.FLOAT_VECTOR, dim=2)
-    schema.add_field("text", DataType.VARCHAR, max_length=10).add_field("updated", DataType.INT64, nullable=True)
+    schema.add_field("text", DataType.VARCHAR, max_length=10, enable_analyzer=True).add_field("updated", DataType.INT64, nullable=True)
     client.create_collection(name, schema=schema, index_params=client.prepare_index_params("vector"), properties=properties)
     write(source, name, keys, "first", dbName=database)
     return name
@@ -56,8 +58,9 @@ def migrate(server, uri, name, *options, status=0):
 
 
 @contextlib.contextmanager
-def intercepted(source, on_page):
-    """Yields the URI of a relay to `source`. `on_page` gets each query for the page after a key, and may change it."""
+def intercepted(source, on_page, on_description=lambda _: None):
+    """Yields the URI of a relay to `source`. `on_page` gets each query for the page after a key, and `on_description` each description
+    of a collection. Both may change it."""
     class Relay(grpc.GenericRpcHandler):
         def service(self, call):
             def forward(request, _):
@@ -65,11 +68,16 @@ def intercepted(source, on_page):
                 if query and query.expr.startswith("id > ") and "count(*)" not in query.output_fields:
                     on_page(query)
                     request = query.SerializeToString()
-                return channel.unary_unary(call.method)(request)
+                response = channel.unary_unary(call.method)(request)
+                if call.method.endswith("/DescribeCollection"):
+                    on_description(description := milvus_pb2.DescribeCollectionResponse.FromString(response))
+                    return description.SerializeToString()
+                return response
 
             return grpc.unary_unary_rpc_method_handler(forward)
 
-    with grpc.insecure_channel(f"127.0.0.1:{source.port}") as channel, concurrent.futures.ThreadPoolExecutor() as pool:
+    unlimited = [("grpc.max_receive_message_length", -1)]
+    with grpc.insecure_channel(f"127.0.0.1:{source.port}", unlimited) as channel, concurrent.futures.ThreadPoolExecutor() as pool:
         relay = grpc.server(pool, [Relay()])
         port = relay.add_insecure_port("127.0.0.1:0")
         relay.start()
@@ -361,3 +369,264 @@ def test_copies_row_policies_and_follows_their_changes(source, server):
     assert copy.get_rls_principal_tags(name, "ann") == {"keys": [2, 3]}
     assert [row["id"] for row in server.json("query", name, "--principal", "ann")] == [2]
     assert len(copy.query(name, "id >= 0", skip_rls=True)) == 4
+
+
+def definition(server, name):
+    """Returns the description of a collection and its indexes, without ids, times and states."""
+    client = MilvusClient(server.uri)
+    described = client.describe_collection(name)
+    fields = json.loads(json.dumps(described["fields"], default=str),
+                        object_hook=lambda member: {key: value for key, value in member.items() if key != "field_id"})
+    indexes = [client.describe_index(name, index) for index in sorted(client.list_indexes(name))]
+    return {"fields": fields, "aliases": sorted(described["aliases"]),
+            **{key: described[key] for key in ("description", "consistency_level", "enable_dynamic_field")},
+            "properties": {key: value for key, value in described["properties"].items() if key not in ("elanus.migration", "max_field_id")},
+            "indexes": [{key: value for key, value in index.items() if not key.endswith(("rows", "state"))} for index in indexes]}
+
+
+def test_a_definition_that_only_alterations_can_produce_is_copied(source, server):
+    name, client = next(NAMES), MilvusClient(source.uri)
+    schema = client.create_schema(enable_dynamic_field=True).add_field("id", DataType.INT64, is_primary=True)
+    schema.add_field("vector", DataType.FLOAT_VECTOR, dim=2).add_field("info", DataType.JSON)
+    schema.add_field("text", DataType.VARCHAR, max_length=20, default_value="a long default")
+    part = client.create_struct_field_schema().add_field("size", DataType.INT64).add_field("weight", DataType.INT64)
+    schema.add_field("parts", DataType.ARRAY, element_type=DataType.STRUCT, struct_schema=part, max_capacity=4)
+    client.create_collection(name, schema=schema)
+    client.insert(name, [{"id": 1, "vector": [1, 0], "info": {"a": 1}, "color": 2, "parts": [{"size": 1, "weight": 2}] * 3}])
+    indexes = client.prepare_index_params("vector", index_type="AUTOINDEX", metric_type="L2")
+    for field, path in ("info", 'info["a"]'), ("color", "color"):
+        indexes.add_index(field, index_type="INVERTED", params={"json_path": path, "json_cast_type": "double"})
+    client.create_index(name, indexes)
+    for index in "vector", "info/a":
+        client.alter_index_properties(name, index, {"mmap.enabled": "false"})
+    client.alter_collection_field(name, "text", {"max_length": 3})
+    client.alter_collection_field(name, "parts[size]", {"max_capacity": 2})
+    client.alter_collection_properties(name, {"collection.description": "long " * 300})
+    client.load_collection(name)
+    assert migrate(server, source.uri, name, "--final")["verified"]
+    assert (definition(server, name), contents(server, name)) == (definition(source, name), contents(source, name))
+
+
+def test_changes_that_the_api_can_repeat_keep_the_rows_of_the_copy(source, server):
+    rule = {"elanus.upsert.versionField": "version", "elanus.upsert.versionRule": "next"}
+    name, client = next(NAMES), MilvusClient(source.uri)
+    schema = client.create_schema().add_field("id", DataType.INT64, is_primary=True).add_field("vector", DataType.FLOAT_VECTOR, dim=2)
+    schema.add_field("version", DataType.INT64, mmap_enabled=True)
+    schema.add_field("ends", DataType.TIMESTAMPTZ, default_value="2099-06-01T00:00:00Z")
+    client.create_collection(name, schema=schema, index_params=client.prepare_index_params("vector"),
+                             properties=rule | {"ttl_field": "ends"})
+    client.insert(name, [{"id": 1, "vector": [1, 0], "version": 1}])
+    migrate(server, source.uri, name)
+
+    client.release_collection(name)
+    client.drop_collection_properties(name, [*rule, "ttl_field"])
+    client.alter_collection_properties(name, {"collection.ttl.seconds": 3600, "timezone": "Asia/Tokyo"})
+    client.alter_collection_field(name, "version", {"field.description": "counts the writes"})
+    client.load_collection(name)
+    client.add_collection_field(name, "later", DataType.FLOAT_VECTOR, dim=2, nullable=True)
+    notes = server.run("migrate", "--from", source.uri, "--collection", name).stderr
+    assert "anew" not in notes and "later of " + name + " has no index" in notes
+
+    client.create_index(name, client.prepare_index_params("later", index_name="own", index_type="FLAT", metric_type="L2"))
+    assert "anew" not in server.run("migrate", "--from", source.uri, "--collection", name, "--final").stderr
+    assert (definition(server, name), contents(server, name)) == (definition(source, name), contents(source, name))
+
+
+def test_a_field_that_was_dropped_and_added_again_needs_a_new_copy(source, server):
+    name, client = create(source, range(3)), MilvusClient(source.uri)
+    command = "migrate", "--from", source.uri, "--collection", name, "--time-field", "updated"
+    client.add_collection_field(name, "email", DataType.VARCHAR, max_length=10, nullable=True)
+    client.upsert(name, [{"id": 1, "email": "a@b.c"}], partial_update=True)
+    server.run(*command)
+    server.rest("aliases/create", collectionName=name, aliasName="trial")
+    source.rest("collections/fields/drop", collectionName=name, fieldName="email")
+    client.add_collection_field(name, "email", DataType.VARCHAR, max_length=10, nullable=True)
+
+    notes = server.run(*command, "--final").stderr
+    assert f"copying all 3 rows of {name} anew, because the source has dropped its field email" in notes
+    assert "keeps its alias trial" in notes
+    assert contents(server, "trial") == contents(source, name)
+    assert not [each for each in server.rest("collections/list") if each.startswith("elanus_migration")]
+
+
+def test_a_migration_that_lacks_the_lock_cannot_drop_or_alter_a_collection(server):
+    name, client, run = next(NAMES), MilvusClient(server.uri), {"client_request_id": "elanus-migrate/earlier/1"}
+    for each in name, name + "_new":
+        client.create_collection(each, dimension=2, properties={LOCK: "later"})
+    for attempt in (lambda: client.drop_collection(name, **run), lambda: client.release_collection(name, **run),
+                    lambda: client.add_collection_field(name, "x", DataType.INT64, nullable=True, **run)):
+        with pytest.raises(MilvusException, match="has taken over"):
+            attempt()
+    body = json.dumps({"collectionName": name, "successorName": name + "_new"}).encode()
+    request = urllib.request.Request(f"{server.uri}/v2/vectordb/collections/replace", body, {"Client-Request-Id": run["client_request_id"]})
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as response:
+        assert "has taken over" in json.load(response)["message"]
+
+
+def test_the_aliases_of_a_failed_last_pass_follow_the_source(source, server):
+    blue, green = create(source, [1]), create(source, [1])
+    for name, alias in (blue, "live"), (green, "obsolete"), (green, "taken"):
+        source.rest("aliases/create", collectionName=name, aliasName=alias)
+    server.rest("collections/create", collectionName="taken", dimension=2)
+    migrate(server, source.uri, blue, "--collection", green, "--final", status=1)
+    assert [server.rest("aliases/list", collectionName=name) for name in (blue, green)] == [["live"], ["obsolete"]]
+
+    server.rest("collections/drop", collectionName="taken")
+    source.rest("aliases/drop", aliasName="obsolete")
+    source.rest("aliases/alter", collectionName=green, aliasName="live")
+    migrate(server, source.uri, green, "--final")
+    assert sorted(server.rest("aliases/list", collectionName=green)) == ["live", "taken"]
+
+
+def test_a_partition_that_goes_during_a_pass_is_left_to_the_next_one(source, server):
+    def remove():
+        client.release_partitions(name, partitions)
+        for partition in "dropped", "recreated":
+            client.drop_partition(name, partition)
+        client.create_partition(name, "recreated")
+        write(source, name, [700], "new", partitionName="recreated")
+
+    name, client, partitions = create(source, range(200)), MilvusClient(source.uri), ["dropped", "recreated", "released"]
+    for key, partition in enumerate(partitions, 500):
+        client.create_partition(name, partition)
+        write(source, name, [key], "old", partitionName=partition)
+    with intercepted(source, once(remove)) as uri:
+        notes = server.run("migrate", "--from", uri, "--collection", name, "--time-field", "updated").stderr
+    assert notes.count("left to the next pass") == 3
+    assert "not loaded" in migrate(server, source.uri, name, "--final", status=1)["error"]
+    client.load_partitions(name, ["released"])
+    migrate(server, source.uri, name, "--final", "--time-field", "updated")
+    assert contents(server, name) == contents(source, name)
+
+
+def test_a_null_beside_a_default_stays_null(source, server):
+    def add_default(description):
+        description.schema.fields[3].default_value.long_data = 7
+
+    name = create(source, [1])
+    write(source, name, [2], "imported", updated=lambda _: None)
+    with intercepted(source, lambda _: None, add_default) as uri:
+        migrate(server, uri, name, "--final")
+    write(server, name, [3], "new", updated=lambda _: None)
+    assert [row["updated"] for row in contents(server, name)["_default"]] == [1, None, 7]
+
+
+@pytest.mark.long
+def test_a_page_may_exceed_its_limit_and_the_size_of_a_request(source, server):
+    def from_20_segments(query):
+        limit = next(each for each in query.query_params if each.key == "limit")
+        limits.append(int(limit.value))
+        limit.value = str(20 * limits[-1])
+
+    name, client, limits, text = next(NAMES), MilvusClient(source.uri), [], "x" * 45_000
+    client.create_collection(name, dimension=2)
+    client.add_collection_field(name, "text", DataType.VARCHAR, max_length=len(text), nullable=True)
+    for first in range(0, 1000, 100):
+        client.insert(name, [{"id": key, "vector": [1, 0], "text": text, "more": text} for key in range(first, first + 100)])
+    with intercepted(source, from_20_segments) as uri:
+        assert migrate(server, uri, name)["written"] == 1000
+    assert 20 * limits[0] * 2 * len(text) > 64 << 20 and limits[1] <= limits[0] // 20
+
+
+def test_a_cursor_that_does_not_advance_ends_the_pass(source, server):
+    name = create(source, range(200))
+    with intercepted(source, lambda query: setattr(query, "expr", "id > 5")) as uri:
+        assert "returned the key 6 when it was asked for those above 63" in migrate(server, uri, name, status=1)["error"]
+
+
+class Changes:
+    """Changes the definition, the aliases and the rows of a collection at random."""
+
+    def __init__(self, source, rng):
+        self.source, self.rng, self.client, self.clock = source, rng, MilvusClient(source.uri), itertools.count(100)
+        self.name = create(source, range(30))
+
+    def fields(self):
+        return {field["name"]: field for field in self.client.describe_collection(self.name)["fields"]}
+
+    def rows(self):
+        partitions, rng = self.client.list_partitions(self.name), self.rng
+        extra = {name: rng.choice([None, 1, 2]) for name in self.fields().keys() & {"a", "b"}}
+        if self.client.describe_collection(self.name)["enable_dynamic_field"]:
+            extra = {"a": 5} | extra
+        keys = rng.sample(range(40), 6)
+        self.client.delete(self.name, keys)
+        rows = [{"id": key, "vector": [1, key], "text": "new", "updated": next(self.clock), **extra} for key in keys[2:]]
+        self.client.insert(self.name, rows, partition_name=rng.choice(partitions))
+
+    def field(self):
+        name = self.rng.choice("ab")
+        if name in self.fields():
+            self.source.rest("collections/fields/drop", collectionName=self.name, fieldName=name)
+            if self.rng.random() < 0.5:
+                return
+        self.client.add_collection_field(self.name, name, DataType.INT64, nullable=True, **self.rng.choice([{}, {"default_value": 9}]))
+
+    def field_setting(self):
+        settings = {"max_length": self.rng.randint(3, 20)}, {"field.description": str(next(self.clock))}, {"mmap.enabled": "true"}
+        self.client.alter_collection_field(self.name, "text", self.rng.choice(settings))
+
+    def function(self):
+        if "terms" in self.fields():
+            self.source.rest("collections/drop_function_field", collectionName=self.name, functionName="bm25")
+            return
+        terms = self.client.create_schema().add_field("terms", DataType.SPARSE_FLOAT_VECTOR).fields[0]
+        self.client.add_function_field(self.name, terms, Function("bm25", FunctionType.BM25, ["text"], ["terms"]),
+                                       self.client.prepare_index_params("terms", index_type="SPARSE_INVERTED_INDEX", metric_type="BM25"))
+
+    def setting(self):
+        key, value = self.rng.choice([("owner", str(next(self.clock))), ("timezone", "Asia/Tokyo"), ("mmap.enabled", "true"),
+                                      ("collection.ttl.seconds", "3600"), ("dynamicfield.enabled", "true"),
+                                      ("consistency_level", "Strong"), ("collection.description", "changed")])
+        if key in properties(self.source, self.name) and key != "timezone":
+            self.client.drop_collection_properties(self.name, [key])
+        else:
+            self.client.alter_collection_properties(self.name, {key: value})
+
+    def index(self):
+        field, kind = self.rng.choice([("vector", "FLAT"), ("vector", "AUTOINDEX"), ("text", "INVERTED"), ("text", "TRIE")])
+        for index in self.client.list_indexes(self.name, field):
+            self.client.drop_index(self.name, index)
+        index = self.rng.choice([field, field + "_index"])
+        self.client.create_index(self.name, self.client.prepare_index_params(field, index_type=kind, index_name=index))
+        if self.rng.random() < 0.5:
+            self.client.alter_index_properties(self.name, index, {"mmap.enabled": "true"})
+
+    def partition(self):
+        name = self.rng.choice("pq")
+        (self.client.drop_partition if self.client.has_partition(self.name, name) else self.client.create_partition)(self.name, name)
+
+    def alias(self):
+        alias = self.name + self.rng.choice("xy")
+        if alias in self.client.describe_collection(self.name)["aliases"]:
+            self.client.drop_alias(alias)
+        else:
+            self.client.create_alias(self.name, alias)
+
+    def apply(self):
+        self.client.release_collection(self.name)
+        kinds = [self.field, self.setting] * 2 + [self.field_setting, self.function, self.index, self.partition, self.alias]
+        for change in self.rng.sample(kinds, 4):
+            change()
+        self.client.load_collection(self.name)
+        self.rows()
+
+
+@pytest.mark.parametrize("seed", range(SEED, SEED + (4 if LONG else 1)))
+def test_a_copy_ends_equal_after_random_changes_between_passes(source, server, seed):
+    changes = Changes(source, rng := random.Random(seed))
+    name, blocker = changes.name, changes.name + "z"
+    options = rng.choice([[], ["--time-field", "updated"]])
+    # Its name is taken on the target, so a last pass fails after it has created the other aliases.
+    source.rest("aliases/create", collectionName=name, aliasName=blocker)
+    server.rest("collections/create", collectionName=blocker, dimension=2)
+    for _ in range(5 if LONG else 3):
+        if rng.random() < 0.4:
+            assert blocker in migrate(server, source.uri, name, *options, "--final", status=1)["error"]
+        else:
+            migrate(server, source.uri, name, *options)
+        assert contents(server, name) == contents(source, name)
+        changes.apply()
+    server.rest("collections/drop", collectionName=blocker)
+    assert migrate(server, source.uri, name, *options, "--final")["verified"]
+    assert (definition(server, name), contents(server, name)) == (definition(source, name), contents(source, name))

@@ -111,8 +111,8 @@ public final class ApiClient implements AutoCloseable {
     this.owner = owner;
   }
 
-  /// Returns a view of this client whose gRPC calls have distinct request ids that begin with
-  /// `prefix`. It need not be closed.
+  /// Returns a view of this client whose calls have distinct request ids that begin with `prefix`.
+  /// It need not be closed.
   ApiClient withRequestIds(String prefix) {
     return new ApiClient(endpoint, tokenOption, prefix, claim, this);
   }

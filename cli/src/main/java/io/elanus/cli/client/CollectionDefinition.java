@@ -17,7 +17,6 @@ import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.meta.OptionKeys;
 import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.proto.common.ConsistencyLevel;
-import io.elanus.wire.proto.common.KeyValuePair;
 import io.elanus.wire.proto.milvus.DescribeCollectionResponse;
 import io.elanus.wire.proto.milvus.IndexDescription;
 import java.time.ZoneOffset;
@@ -90,7 +89,8 @@ public record CollectionDefinition(
           IndexDescription.newBuilder()
               .setFieldName(field.name())
               .setIndexName(field.name())
-              .addAllParams(autoIndex(type))
+              .addParams(KeyValuePairs.of("index_type", "AUTOINDEX"))
+              .addParams(KeyValuePairs.of("metric_type", type))
               .build());
     }
     return new CollectionDefinition(
@@ -101,14 +101,6 @@ public record CollectionDefinition(
             .build(),
         indexes,
         List.of(DEFAULT_PARTITION));
-  }
-
-  /// Returns the parameters of an AUTOINDEX, with `metric` unless that is null.
-  static List<KeyValuePair> autoIndex(@Nullable String metric) {
-    return KeyValuePairs.toList(
-        metric == null
-            ? Map.of("index_type", "AUTOINDEX")
-            : new TreeMap<>(Map.of("index_type", "AUTOINDEX", "metric_type", metric)));
   }
 
   /// Returns the schema, with the dynamic field if it is enabled.

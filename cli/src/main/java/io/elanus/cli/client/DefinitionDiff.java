@@ -2,10 +2,17 @@ package io.elanus.cli.client;
 
 import com.google.protobuf.Message;
 import io.elanus.base.schema.PropertyKeys;
+import io.elanus.base.time.TimestampText;
 import io.elanus.cli.terminal.Terminal;
+import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.proto.common.KeyValuePair;
 import io.elanus.wire.proto.milvus.DescribeCollectionResponse;
+import io.elanus.wire.proto.schema.DataType;
+import io.elanus.wire.proto.schema.FieldSchema;
+import io.elanus.wire.proto.schema.ValueField;
+import java.time.DateTimeException;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -102,7 +109,9 @@ public final class DefinitionDiff {
     collection.putAll(
         values(schema.toBuilder().clearFields().clearStructArrayFields().clearFunctions().build()));
     parts.put("collection", collection);
-    schema.getFieldsList().forEach(field -> parts.put("field " + field.getName(), values(field)));
+    schema
+        .getFieldsList()
+        .forEach(field -> parts.put("field " + field.getName(), values(inUtc(field))));
     for (var struct : schema.getStructArrayFieldsList()) {
       parts.put("field " + struct.getName(), values(struct.toBuilder().clearFields().build()));
       for (var member : struct.getFieldsList()) {
@@ -122,6 +131,26 @@ public final class DefinitionDiff {
     return parts;
   }
 
+  /// A server describes the default of a TIMESTAMPTZ field in the collection's current time zone.
+  private static FieldSchema inUtc(FieldSchema field) {
+    if (field.getDataType() != DataType.Timestamptz || !field.hasDefaultValue()) {
+      return field;
+    }
+    ValueField value = field.getDefaultValue();
+    try {
+      long micros =
+          value.hasStringData()
+              ? TimestampText.parseMicros(value.getStringData(), ZoneOffset.UTC)
+              : value.getTimestamptzData();
+      return field.toBuilder()
+          .setDefaultValue(
+              ValueField.newBuilder().setStringData(TimestampText.format(micros, ZoneOffset.UTC)))
+          .build();
+    } catch (DateTimeException _) {
+      return field; // Its text is compared instead.
+    }
+  }
+
   private static Map<String, String> values(Message message) {
     Map<String, String> values = new TreeMap<>();
     message
@@ -135,6 +164,9 @@ public final class DefinitionDiff {
             values.put(member.getName(), value.toString().strip());
           }
         });
+    values
+        .keySet()
+        .removeAll(Set.of(IndexMeta.REPLACING, IndexMeta.SERVED_BY)); // An index's state.
     // Members that are newer than the generated classes, such as whether a struct is nullable.
     if (!message.getUnknownFields().asMap().isEmpty()) {
       values.put("newer options", message.getUnknownFields().toString().strip());

@@ -4,18 +4,30 @@ import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.DataType;
 import io.elanus.common.ingest.NamedColumn;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /// Rows that a query returned, as `columns`, among them the primary `keys`.
 public record Page(List<NamedColumn> columns, Column keys) {
+  private static final Pattern ESCAPE = Pattern.compile("\\\\(?:U(.{8})|.)");
+
+  /// Far below the default limit of a request, because values can be larger on the wire.
+  private static final long MAX_WRITE_BYTES = 8 << 20;
+
+  private static final int MAX_WRITE_ROWS = 16_384;
+
   /// Returns the page of `columns`, which include the primary key `key`.
   public static Page of(List<NamedColumn> columns, String key) {
     return new Page(columns, find(columns, key).orElseThrow().column());
@@ -59,6 +71,21 @@ public record Page(List<NamedColumn> columns, Column keys) {
                     each.elementType()))
             .toList(),
         take(keys, selected));
+  }
+
+  /// Passes the rows to `action`, in order, in pages that each fit into one write. A server may
+  /// return far more than it accepts.
+  public void forEachBatch(Consumer<Page> action) {
+    long bytes = columns.stream().mapToLong(each -> each.column().sizeBytes()).sum();
+    if (rows() <= 1 || (bytes <= MAX_WRITE_BYTES && rows() <= MAX_WRITE_ROWS)) {
+      action.accept(this);
+      return;
+    }
+    BitSet half = new BitSet();
+    half.set(0, rows() / 2);
+    take(half).forEachBatch(action);
+    half.flip(0, rows());
+    take(half).forEachBatch(action);
   }
 
   private static Column take(Column column, BitSet selected) {
@@ -113,16 +140,35 @@ public record Page(List<NamedColumn> columns, Column keys) {
   /// Returns `text` as a literal of the filter language.
   public static String literal(String text) {
     StringBuilder literal = new StringBuilder("\"");
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i);
+    for (int c : text.codePoints().toArray()) {
       switch (c) {
-        case '"', '\\' -> literal.append('\\').append(c);
+        case '"', '\\' -> literal.append('\\').append((char) c);
         case '\n' -> literal.append("\\n");
         case '\r' -> literal.append("\\r");
-        default -> literal.append(c);
+        // Milvus cuts a Han character to 16 bits unless it is escaped.
+        default ->
+            literal.append(
+                Character.isBmpCodePoint(c) ? Character.toString(c) : "\\U%08X".formatted(c));
       }
     }
     return literal.append('"').toString();
+  }
+
+  /// Returns whether every key is above `literal`, a result of [#key].
+  boolean isAfter(String literal) {
+    int first = keyOrder()[0];
+    if (keys.type() == DataType.INT64) {
+      return keys.longAt(first) > Long.parseLong(literal);
+    }
+    String text =
+        ESCAPE
+            .matcher(literal.substring(1, literal.length() - 1))
+            .replaceAll(escape ->
+                Matcher.quoteReplacement(
+                    escape.group(1) == null
+                        ? escape.group().translateEscapes()
+                        : Character.toString(HexFormat.fromHexDigits(escape.group(1)))));
+    return Arrays.compareUnsigned(keys.bytesAt(first), text.getBytes(StandardCharsets.UTF_8)) > 0;
   }
 
   /// Returns the filter that matches `literals`, which are results of [#key], in `field`.

@@ -1,6 +1,7 @@
 package io.elanus.cli.client;
 
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.cli.terminal.Progress;
 import io.elanus.cli.terminal.Terminal;
@@ -11,12 +12,12 @@ import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.proto.common.ConsistencyLevel;
 import io.elanus.wire.proto.common.IndexState;
-import io.elanus.wire.proto.common.KeyValuePair;
 import io.elanus.wire.proto.common.LoadState;
 import io.elanus.wire.proto.milvus.AddCollectionFieldRequest;
 import io.elanus.wire.proto.milvus.AllocTimestampRequest;
 import io.elanus.wire.proto.milvus.AlterCollectionFieldRequest;
 import io.elanus.wire.proto.milvus.AlterCollectionRequest;
+import io.elanus.wire.proto.milvus.AlterIndexRequest;
 import io.elanus.wire.proto.milvus.CreateCollectionRequest;
 import io.elanus.wire.proto.milvus.CreateIndexRequest;
 import io.elanus.wire.proto.milvus.CreatePartitionRequest;
@@ -51,6 +52,16 @@ import tools.jackson.databind.node.ObjectNode;
 /// Thread-safe.
 public record RemoteCollection(ApiClient client, String database, String name) {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+  private static final Set<String> INDEX_PROPERTIES =
+      Set.of(PropertyKeys.MMAP, IndexParamKeys.OFFSET_CACHE, PropertyKeys.WARMUP);
+
+  /// The parameters that say what an index covers, whatever its type.
+  private static final Set<String> INDEXED_VALUES =
+      Set.of(
+          IndexParamKeys.METRIC_TYPE,
+          IndexParamKeys.JSON_PATH,
+          IndexParamKeys.JSON_CAST_TYPE,
+          IndexParamKeys.JSON_CAST_FUNCTION);
 
   /// Returns a REST request that names the collection.
   public ObjectNode request() {
@@ -130,19 +141,22 @@ public record RemoteCollection(ApiClient client, String database, String name) {
   /// @param extraProperties are set in addition to those of `definition`
   public void create(CollectionDefinition definition, Map<String, String> extraProperties) {
     DescribeCollectionResponse described = definition.description();
+    InitialSchema initial = InitialSchema.of(described.getSchema());
     var schema =
-        described.getSchema().toBuilder()
+        initial.schema().toBuilder()
             .setName(name)
             .clearDbName()
             .clearVersion()
             .clearProperties()
             .clearFields();
-    described.getSchema().getFieldsList().stream()
+    initial.schema().getFieldsList().stream()
         .filter(field -> !field.getIsDynamic())
         .forEach(schema::addFields);
     Map<String, String> properties = new TreeMap<>(definition.properties());
     properties.keySet().removeAll(CollectionDefinition.MIGRATION_PROPERTIES);
     properties.remove(PropertyKeys.PRESERVE_FIELD_IDS);
+    // It keeps its first value if the dynamic field is enabled or dropped later.
+    properties.replace("dynamicfield.enabled", Boolean.toString(schema.getEnableDynamicField()));
     properties.putAll(extraProperties);
     CreateCollectionRequest request =
         CreateCollectionRequest.newBuilder()
@@ -155,10 +169,15 @@ public record RemoteCollection(ApiClient client, String database, String name) {
             .addAllProperties(KeyValuePairs.toList(properties))
             .build();
     client.call(database, stub -> stub.createCollection(request));
+    initial.limits().forEach((field, params) -> alterField(field, params, List.of()));
+    String description = described.getSchema().getDescription();
+    if (!schema.getDescription().equals(description)) {
+      setProperties(Map.of("collection.description", description));
+    }
   }
 
   /// Creates the partitions and indexes of `definition` that are missing. An index that the server
-  /// rejects is replaced by an AUTOINDEX, which is reported to `notes`.
+  /// rejects is replaced by an AUTOINDEX, which is reported to `notes`. May release the collection.
   public void createParts(CollectionDefinition definition, Consumer<String> notes) {
     Set<String> partitions = Set.copyOf(partitions());
     for (String partition : definition.partitions()) {
@@ -174,40 +193,81 @@ public record RemoteCollection(ApiClient client, String database, String name) {
                         .build()));
       }
     }
-    List<String> existing = indexes().stream().map(IndexDescription::getIndexName).toList();
+    Map<String, Map<String, String>> existing = new TreeMap<>();
+    indexes().forEach(index -> existing.put(index.getIndexName(), paramsOf(index)));
     for (IndexDescription index : definition.indexes()) {
-      if (existing.contains(index.getIndexName())) {
-        continue;
+      // An AUTOINDEX gets these only by an alteration, which is repeated if it was interrupted.
+      Map<String, String> properties = paramsOf(index);
+      properties.keySet().retainAll(INDEX_PROPERTIES);
+      Map<String, String> present = existing.get(index.getIndexName());
+      if (present == null) {
+        createIndex(index, notes);
+      } else {
+        properties.keySet().removeAll(present.keySet());
       }
-      try {
-        createIndex(index, index.getParamsList());
-      } catch (CommandException e) {
-        if (!e.is(ErrorCode.PARAMETER_INVALID) && !e.is(ErrorCode.INDEX_NOT_SUPPORTED)) {
-          throw e;
-        }
-        createIndex(
-            index,
-            CollectionDefinition.autoIndex(
-                KeyValuePairs.toMap(index.getParamsList()).get("metric_type")));
-        notes.accept(
-            "the index on %s is an AUTOINDEX, because its own parameters were rejected: %s"
-                .formatted(index.getFieldName(), e.getMessage()));
+      if (!properties.isEmpty()) {
+        alterIndex(index, properties, notes);
       }
     }
   }
 
-  private void createIndex(IndexDescription index, List<KeyValuePair> params) {
+  private static Map<String, String> paramsOf(IndexDescription index) {
+    return new TreeMap<>(KeyValuePairs.toMap(index.getParamsList()));
+  }
+
+  private void createIndex(IndexDescription index, Consumer<String> notes) {
+    Map<String, String> params = paramsOf(index);
+    params.keySet().removeAll(INDEX_PROPERTIES);
+    try {
+      createIndex(index, params);
+    } catch (CommandException e) {
+      if (!e.is(ErrorCode.PARAMETER_INVALID) && !e.is(ErrorCode.INDEX_NOT_SUPPORTED)) {
+        throw e;
+      }
+      params.keySet().retainAll(INDEXED_VALUES);
+      params.put(IndexParamKeys.INDEX_TYPE, IndexParamKeys.AUTOINDEX);
+      createIndex(index, params);
+      notes.accept(
+          "the index on %s is an AUTOINDEX, because its own parameters were rejected: %s"
+              .formatted(index.getFieldName(), e.getMessage()));
+    }
+  }
+
+  private void createIndex(IndexDescription index, Map<String, String> params) {
     CreateIndexRequest request =
         CreateIndexRequest.newBuilder()
             .setDbName(database)
             .setCollectionName(name)
             .setFieldName(index.getFieldName())
-            // The default name of an index on a struct's member is not valid as an explicit one.
+            // A default name, such as `info/weight` or `parts[size]`, is invalid as an explicit
+            // one.
             .setIndexName(
-                index.getIndexName().equals(index.getFieldName()) ? "" : index.getIndexName())
-            .addAllExtraParams(params)
+                index.getIndexName().matches("[A-Za-z_][\\w$]*") ? index.getIndexName() : "")
+            .addAllExtraParams(KeyValuePairs.toList(params))
             .build();
     client.call(database, stub -> stub.createIndex(request));
+  }
+
+  private void alterIndex(
+      IndexDescription index, Map<String, String> properties, Consumer<String> notes) {
+    AlterIndexRequest request =
+        AlterIndexRequest.newBuilder()
+            .setDbName(database)
+            .setCollectionName(name)
+            .setIndexName(index.getIndexName())
+            .addAllExtraParams(KeyValuePairs.toList(properties))
+            .build();
+    release();
+    try {
+      client.call(database, stub -> stub.alterIndex(request));
+    } catch (CommandException e) {
+      if (!e.is(ErrorCode.PARAMETER_INVALID)) {
+        throw e;
+      }
+      notes.accept(
+          "the index on %s lacks the properties %s: %s"
+              .formatted(index.getFieldName(), properties, e.getMessage()));
+    }
   }
 
   /// Flushes the rows and waits until no index has any left to build.
@@ -256,15 +316,21 @@ public record RemoteCollection(ApiClient client, String database, String name) {
     client.call(database, stub -> stub.addCollectionField(request));
   }
 
-  public void alterField(String field, List<KeyValuePair> params) {
-    AlterCollectionFieldRequest request =
+  /// Removes the parameters `dropped` from a field, and then sets `params`.
+  public void alterField(String field, Map<String, String> params, List<String> dropped) {
+    var request =
         AlterCollectionFieldRequest.newBuilder()
             .setDbName(database)
             .setCollectionName(name)
-            .setFieldName(field)
-            .addAllProperties(params)
-            .build();
-    client.call(database, stub -> stub.alterCollectionField(request));
+            .setFieldName(field);
+    if (!dropped.isEmpty()) {
+      var removal = request.clone().addAllDeleteKeys(dropped).build();
+      client.call(database, stub -> stub.alterCollectionField(removal));
+    }
+    if (!params.isEmpty()) {
+      var change = request.addAllProperties(KeyValuePairs.toList(params)).build();
+      client.call(database, stub -> stub.alterCollectionField(change));
+    }
   }
 
   public void setProperties(Map<String, String> properties) {
@@ -275,12 +341,12 @@ public record RemoteCollection(ApiClient client, String database, String name) {
   public void resetProperties(Set<String> keys, CollectionDefinition definition) {
     Map<String, String> original = new TreeMap<>(definition.properties());
     original.keySet().retainAll(keys);
-    if (!original.isEmpty()) {
-      setProperties(original);
-    }
     List<String> added = keys.stream().filter(key -> !original.containsKey(key)).toList();
     if (!added.isEmpty()) {
-      dropProperties(added);
+      dropProperties(added); // First, because some exclude each other.
+    }
+    if (!original.isEmpty()) {
+      setProperties(original);
     }
   }
 

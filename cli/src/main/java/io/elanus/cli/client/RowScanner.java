@@ -1,5 +1,6 @@
 package io.elanus.cli.client;
 
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.PropertyKeys;
@@ -25,6 +26,7 @@ public final class RowScanner {
   private static final int FIRST_PAGE_ROWS = 64;
   private static final int MAX_PAGE_ROWS = 16_384;
   private static final long PAGE_BYTES = 4 << 20;
+  private static final int MAX_OPEN_ATTEMPTS = 5;
 
   /// Receives rows of a partition.
   public interface Sink<E extends Exception> {
@@ -91,11 +93,20 @@ public final class RowScanner {
   /// Like [#open], but begins anew, and lets later reads omit the writes after this call even if
   /// the server has no snapshots. Milvus would otherwise delay each until its next time tick.
   public RowScanner reopen() {
-    refresh();
-    long now = collection.allocTimestamp();
-    open();
-    guaranteeTs = snapshotTs == 0 ? now : 0;
-    return this;
+    for (int attempt = 1; ; attempt++) {
+      refresh();
+      long now = collection.allocTimestamp();
+      try {
+        open();
+        guaranteeTs = snapshotTs == 0 ? now : 0;
+        return this;
+      } catch (CommandException e) {
+        // A partition was dropped between the two queries.
+        if (!e.is(ErrorCode.INCONSISTENT_REQUERY) || attempt == MAX_OPEN_ATTEMPTS) {
+          throw e;
+        }
+      }
+    }
   }
 
   /// Makes the next page see all acknowledged writes, and begin a new snapshot.
@@ -257,7 +268,14 @@ public final class RowScanner {
               .formatted(collection, data.stream().map(FieldData::getFieldName).toList(), fields));
     }
     Page page = Page.of(FieldDataCodec.read(data), key.name());
-    pageRows = Math.clamp(PAGE_BYTES * page.rows() / results.getSerializedSize(), 1, maxPageRows);
+    if (after != null && !page.isAfter(after)) {
+      throw new CommandException(
+          "%s returned the key %s when it was asked for those above %s"
+              .formatted(collection, page.key(page.keyOrder()[0]), after));
+    }
+    // Milvus applies the limit to each segment, so a page can have many times as many rows.
+    long requested = Math.min(page.rows(), pageRows);
+    pageRows = Math.clamp(PAGE_BYTES * requested / results.getSerializedSize(), 1, maxPageRows);
     return page;
   }
 }

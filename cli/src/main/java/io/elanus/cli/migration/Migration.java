@@ -5,6 +5,7 @@ import io.elanus.base.schema.PropertyKeys;
 import io.elanus.cli.ServerModels;
 import io.elanus.cli.client.CollectionDefinition;
 import io.elanus.cli.client.CommandException;
+import io.elanus.cli.client.InitialSchema;
 import io.elanus.cli.client.RemoteCollection;
 import io.elanus.cli.client.RowScanner;
 import io.elanus.cli.terminal.Terminal;
@@ -12,9 +13,11 @@ import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.meta.RowSecurity;
 import io.elanus.wire.meta.WritePolicy;
+import io.elanus.wire.proto.milvus.IndexDescription;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +36,8 @@ import org.jspecify.annotations.Nullable;
 ///   Either side may have been written since, so only a comparison can finish it.
 /// - *Finished*: a last pass has verified and unlocked it and all other collections of its command.
 ///
-/// Only a locked target is ever changed.
+/// Only a locked target is ever changed, or replaced by a new copy if it cannot follow a change of
+/// its source's definition. Of its aliases, only those that the migration has created are dropped.
 ///
 /// Not thread-safe.
 final class Migration implements AutoCloseable {
@@ -52,13 +56,30 @@ final class Migration implements AutoCloseable {
   /// @param digests describe the source's definition, for [DefinitionFollower]
   /// @param latest the source's latest time before the most recent complete pass, if it is known
   /// @param sourceRows the source's row count in the last pass
+  /// @param aliases those that a handover may have created, which is saved before it does
   /// @param outcome null until the migration is finished
   record State(
       long sourceId,
       Map<String, String> digests,
       TimeField.@Nullable Latest latest,
       long sourceRows,
-      @Nullable Outcome outcome) {}
+      @Nullable List<String> aliases,
+      @Nullable Outcome outcome) {
+    static @Nullable State of(CollectionDefinition copy) {
+      String json = copy.properties().get(CollectionDefinition.MIGRATION_STATE);
+      return json == null
+          ? null
+          : WireJson.read(json.getBytes(StandardCharsets.UTF_8), State.class);
+    }
+
+    String encode() {
+      return new String(WireJson.write(this), StandardCharsets.UTF_8);
+    }
+
+    boolean hasCreated(String alias) {
+      return aliases != null && aliases.contains(alias);
+    }
+  }
 
   /// The number of `rows` that a pass has compared, `trusted` of them only by their `timeField`.
   record Outcome(long rows, long trusted, @Nullable String timeField) {}
@@ -76,7 +97,9 @@ final class Migration implements AutoCloseable {
   private final Terminal terminal;
   private final Options options;
   private final CollectionDefinition definition;
+  private final List<String> unindexed;
   private final RowScanner originals;
+  private final SourcePartitions partitions;
   private final long sourceId;
   private final String holder = Long.toHexString(new SecureRandom().nextLong());
   private final KeySpool sample;
@@ -89,6 +112,9 @@ final class Migration implements AutoCloseable {
   /// Null until the last pass has succeeded.
   private @Nullable Outcome verified;
 
+  /// The value of [State#latest] that was saved last.
+  private TimeField.@Nullable Latest savedLatest;
+
   private boolean isReadOnly;
   private boolean wasUnlocked;
 
@@ -98,15 +124,36 @@ final class Migration implements AutoCloseable {
     this.unlockedTarget = target;
     this.terminal = terminal;
     this.options = options;
-    this.definition = source.describe();
+    CollectionDefinition described = source.describe();
+    this.unindexed = unindexedVectors(described);
+    this.definition = loadable(described);
+    this.partitions = new SourcePartitions(source, definition, terminal, options.isFinal());
     this.originals = new RowScanner(source, definition);
     this.sourceId = definition.description().getCollectionID();
     this.sample = new KeySpool();
   }
 
+  private static List<String> unindexedVectors(CollectionDefinition described) {
+    return described.schema().vectorFields().stream()
+        .map(FieldSchema::name)
+        .filter(name ->
+            described.indexes().stream().noneMatch(index -> index.getFieldName().equals(name)))
+        .toList();
+  }
+
+  /// Adds the indexes that a load needs. A source stays loaded when it gets another vector field.
+  private static CollectionDefinition loadable(CollectionDefinition described) {
+    List<IndexDescription> indexes = new ArrayList<>(described.indexes());
+    for (String field : unindexedVectors(described)) {
+      indexes.add(IndexDescription.newBuilder().setFieldName(field).setIndexName(field).build());
+    }
+    return new CollectionDefinition(described.description(), indexes, described.partitions());
+  }
+
   /// Runs a pass unless the migration is finished, or throws [CommandException].
   Result run() {
     definition.checkComplete();
+    dropIfLeftOver(target.name());
     CollectionDefinition existing = target.exists() ? target.describe() : null;
     State state = existing == null ? null : stateOf(existing);
     String earlierHolder =
@@ -132,11 +179,16 @@ final class Migration implements AutoCloseable {
     checkSameCollection(source, definition);
     originals.reopen(); // Fails before the target is changed.
     TimeField timeField = findTimeField();
-    TimeField.Latest earlier = null;
     if (state == null || earlierHolder == null) {
-      create();
+      create(target);
+      save(/* latest= */ null);
     } else {
-      earlier = takeOver(earlierHolder, state);
+      takeOver(earlierHolder, state);
+    }
+    for (String field : unindexed) {
+      terminal.note(
+          "warning: the field %s of %s has no index; its copy gets an AUTOINDEX, so that it can be loaded"
+              .formatted(field, source));
     }
     if (PropertyKeys.ttlMs(definition.properties()) > 0) {
       terminal.note("warning: the time to live of the rows starts again in " + target);
@@ -145,7 +197,9 @@ final class Migration implements AutoCloseable {
         .copyTo(new RemotePolicies(target), RowSecurity.of(definition.properties()).isEnabled());
     target.createParts(definition, terminal::note);
     target.load(terminal);
-    return options.isFinal() ? runLastPass(timeField, earlier) : runPass(timeField, earlier);
+    return options.isFinal()
+        ? runLastPass(timeField, savedLatest)
+        : runPass(timeField, savedLatest);
   }
 
   /// Returns whether [#run] has found the target unlocked, but not finished.
@@ -157,7 +211,7 @@ final class Migration implements AutoCloseable {
   Result verify() {
     isReadOnly = true;
     CollectionDefinition existing = target.describe();
-    if (!stateOf(existing).digests().equals(DefinitionFollower.digests(definition))
+    if (new DefinitionFollower(definition, stateOf(existing).digests()).hasChanges()
         || !existing.scanUnits().equals(definition.scanUnits())) {
       throw diverged("its definition");
     }
@@ -172,22 +226,67 @@ final class Migration implements AutoCloseable {
             .formatted(part));
   }
 
-  /// Takes the lock and updates the definition. Returns [State#latest] if it is still valid.
-  private TimeField.@Nullable Latest takeOver(String earlierHolder, State state) {
+  /// Takes the lock, undoes a handover that has failed, and updates the definition.
+  private void takeOver(String earlierHolder, State state) {
     // In the name of the earlier holder, which fails if the lock has changed since it was read.
     target.lockedBy(earlierHolder).setProperties(Map.of(MigrationLock.PROPERTY, holder));
-    // A handover that has failed may have set quotas.
+    CollectionDefinition copy = target.describe();
+    copy.description().getAliasesList().forEach(this::dropIfLeftOver);
     List<String> quotas =
-        target.describe().quotaKeys().stream()
+        copy.quotaKeys().stream()
             .filter(key -> state.digests().containsKey("property " + key))
             .toList();
     if (!quotas.isEmpty()) {
       target.dropProperties(quotas);
     }
-    boolean fieldsChanged = new DefinitionFollower(target, definition).follow(state.digests());
-    TimeField.Latest latest = fieldsChanged ? null : state.latest();
-    save(latest);
-    return latest;
+    DefinitionFollower follower = new DefinitionFollower(definition, state.digests());
+    TimeField.Latest latest = follower.changesRows() ? null : state.latest();
+    if (follower.hasChanges()) {
+      save(follower.pendingDigests(), latest, /* aliases= */ null);
+    }
+    follower.follow(target).ifPresentOrElse(reason -> copyAnew(copy, reason), () -> save(latest));
+  }
+
+  /// Replaces `copy` by an empty one. That is atomic, and keeps its grants and others' aliases.
+  private void copyAnew(CollectionDefinition copy, String reason) {
+    terminal.note(
+        "copying all %s of %s anew, because %s"
+            .formatted(Terminal.count(originals.countRows("", ""), "row"), source, reason));
+    RemoteCollection successor =
+        target.sibling("elanus_migration_" + copy.description().getCollectionID());
+    // A command may have been interrupted between the next two steps.
+    String itsHolder =
+        successor.exists() ? successor.describe().properties().get(MigrationLock.PROPERTY) : null;
+    if (itsHolder != null) {
+      successor.lockedBy(itsHolder).drop();
+    }
+    create(successor);
+    try {
+      target
+          .client()
+          .rest("collections/replace", target.request().put("successorName", successor.name()));
+    } catch (CommandException e) {
+      if (e.isResponse()) {
+        successor.drop();
+      }
+      throw e;
+    }
+    save(/* latest= */ null);
+  }
+
+  /// Drops the alias `name` if a failed handover has left it on any locked copy. The source may
+  /// have moved it, or have dropped the collection that had it.
+  private void dropIfLeftOver(String name) {
+    RemoteCollection named = target.sibling(name);
+    CollectionDefinition copy = named.exists() ? named.describe() : null;
+    State state = copy == null ? null : State.of(copy);
+    if (copy != null
+        && state != null
+        && state.hasCreated(name)
+        && copy.description().getAliasesList().contains(name)
+        && copy.properties().containsKey(MigrationLock.PROPERTY)) {
+      target.client().rest("aliases/drop", named.request().put("aliasName", name));
+    }
   }
 
   /// Fails if the source was noticeably written after a last pass.
@@ -208,8 +307,21 @@ final class Migration implements AutoCloseable {
   /// Creates the aliases and sets the quotas after a last pass. The target keeps its lock, so later
   /// passes can still follow if this fails for any collection.
   void prepare() {
-    for (String alias : definition.description().getAliasesList()) {
+    List<String> wanted = definition.description().getAliasesList();
+    List<String> present = target.describe().description().getAliasesList();
+    List<String> missing = wanted.stream().filter(alias -> !present.contains(alias)).toList();
+    if (!isReadOnly && !missing.isEmpty()) {
+      save(DefinitionFollower.digests(definition), savedLatest, missing);
+    }
+    for (String alias : missing) {
+      dropIfLeftOver(alias);
       target.client().rest("aliases/create", target.request().put("aliasName", alias));
+    }
+    for (String alias : present) {
+      if (!wanted.contains(alias)) {
+        terminal.note(
+            "warning: %s keeps its alias %s, which the source lacks".formatted(target, alias));
+      }
     }
     (isReadOnly ? unlockedTarget : target).resetProperties(definition.quotaKeys(), definition);
     Map<String, String> properties = definition.properties();
@@ -232,7 +344,7 @@ final class Migration implements AutoCloseable {
   /// Makes later commands skip the collection, once all collections are unlocked.
   void finish() {
     unlockedTarget.setProperties(
-        Map.of(CollectionDefinition.MIGRATION_STATE, encode(/* latest= */ null, verified)));
+        Map.of(CollectionDefinition.MIGRATION_STATE, encode(definition, verified)));
   }
 
   @Override
@@ -240,27 +352,33 @@ final class Migration implements AutoCloseable {
     sample.close();
   }
 
-  private void create() {
+  private void create(RemoteCollection copy) {
     new ServerModels(target.client(), terminal, /* isDryRun= */ false)
         .installFor(definition.schema());
     // The server would choose its default if the source has none, which there allows duplicates.
     String onConflict = definition.properties().get(WritePolicy.ON_CONFLICT);
-    target.create(
+    // If the command is interrupted before the schema is complete, the next one follows the rest.
+    var initial = definition.description().toBuilder();
+    initial.setSchema(InitialSchema.of(initial.getSchema()).schema());
+    CollectionDefinition created =
+        new CollectionDefinition(initial.build(), definition.indexes(), definition.partitions());
+    copy.create(
         definition.withoutProperties(definition.quotaKeys()),
         Map.of(
             WritePolicy.ON_CONFLICT,
             Objects.requireNonNullElse(onConflict, "allow"),
             CollectionDefinition.MIGRATION_STATE,
-            encode(/* latest= */ null, /* outcome= */ null),
+            encode(created, /* outcome= */ null),
             MigrationLock.PROPERTY,
             holder));
     if (onConflict == null) {
-      target.dropProperties(List.of(WritePolicy.ON_CONFLICT));
+      copy.dropProperties(List.of(WritePolicy.ON_CONFLICT));
     }
   }
 
   private MigrationPass newPass() {
-    return new MigrationPass(source, originals, target, definition, terminal, sample, isReadOnly);
+    return new MigrationPass(
+        originals, partitions, target, definition, terminal, sample, isReadOnly);
   }
 
   private @Nullable TimeField findTimeField() {
@@ -278,7 +396,7 @@ final class Migration implements AutoCloseable {
     TimeField.Latest latest =
         timeField == null
             ? earlier
-            : timeField.findLatest(originals, definition.schema().primaryKey().name());
+            : timeField.findLatest(originals, definition.schema().primaryKey().name(), partitions);
     Duration scanOfTimes = since(begin);
     try (MigrationPass pass = newPass()) {
       compare(pass, counted, timeField, earlier);
@@ -288,10 +406,11 @@ final class Migration implements AutoCloseable {
       MigrationPass.Counts counts = pass.counts();
       if (counted > counts.rows()
           && !options.mergesDuplicates()
+          && !partitions.hasSkipped()
           && counted == originals.countRows("", "")) {
         terminal.note("warning: " + source + ": " + duplicates(counted, counts.rows()));
       }
-      save(latest);
+      save(partitions.hasSkipped() ? earlier : latest);
       target.buildIndexes(terminal);
       // The writes have hidden reads of the source, which the last pass needs nevertheless.
       Duration lastPass =
@@ -429,7 +548,7 @@ final class Migration implements AutoCloseable {
   }
 
   private void checkSameDefinition() {
-    CollectionDefinition current = source.describe();
+    CollectionDefinition current = loadable(source.describe());
     if (!DefinitionFollower.digests(current).equals(DefinitionFollower.digests(definition))
         || !current.scanUnits().equals(definition.scanUnits())
         || !Set.copyOf(current.description().getAliasesList())
@@ -476,12 +595,11 @@ final class Migration implements AutoCloseable {
       throw new CommandException(
           "--from and --uri name the same server, a replica or a restored backup of it; to copy from a backup, first rename or drop the collection and its aliases on the target");
     }
-    String json = existing.properties().get(CollectionDefinition.MIGRATION_STATE);
-    if (json == null) {
+    State state = State.of(existing);
+    if (state == null) {
       throw new CommandException(
           "the target has another collection of that name; drop or rename it");
     }
-    State state = WireJson.read(json.getBytes(StandardCharsets.UTF_8), State.class);
     if (state.sourceId() != sourceId) {
       throw new CommandException(
           "the target is a copy of another collection of that name, which the source may have dropped since; drop or rename the copy");
@@ -500,10 +618,11 @@ final class Migration implements AutoCloseable {
     }
     String key = definition.schema().primaryKey().name();
     RowScanner.Sink<RuntimeException> rewrite =
-        (partition, page) -> {
-          target.delete(partition, page.keyFilter(key));
-          target.insert(partition, page.columns(), page.rows());
-        };
+        (partition, page) ->
+            page.forEachBatch(batch -> {
+              target.delete(partition, batch.keyFilter(key));
+              target.insert(partition, batch.columns(), batch.rows());
+            });
     originals.scan(definition.scanUnits(), "", /* onlyShared= */ true, rewrite);
   }
 
@@ -512,13 +631,23 @@ final class Migration implements AutoCloseable {
   }
 
   private void save(TimeField.@Nullable Latest latest) {
-    target.setProperties(
-        Map.of(CollectionDefinition.MIGRATION_STATE, encode(latest, /* outcome= */ null)));
+    save(DefinitionFollower.digests(definition), latest, /* aliases= */ null);
   }
 
-  private String encode(TimeField.@Nullable Latest latest, @Nullable Outcome outcome) {
-    State state =
-        new State(sourceId, DefinitionFollower.digests(definition), latest, sourceRows, outcome);
-    return new String(WireJson.write(state), StandardCharsets.UTF_8);
+  private void save(
+      Map<String, String> digests,
+      TimeField.@Nullable Latest latest,
+      @Nullable List<String> aliases) {
+    State state = new State(sourceId, digests, latest, sourceRows, aliases, /* outcome= */ null);
+    target.setProperties(Map.of(CollectionDefinition.MIGRATION_STATE, state.encode()));
+    savedLatest = latest;
+  }
+
+  /// Returns the state of a new copy or, with an `outcome`, of a finished one.
+  private String encode(CollectionDefinition copied, @Nullable Outcome outcome) {
+    Map<String, String> digests = DefinitionFollower.digests(copied);
+    return new State(
+            sourceId, digests, /* latest= */ null, sourceRows, /* aliases= */ null, outcome)
+        .encode();
   }
 }

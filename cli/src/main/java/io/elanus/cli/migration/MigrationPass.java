@@ -67,6 +67,7 @@ final class MigrationPass implements AutoCloseable {
   private final Terminal terminal;
   private final String key;
   private final RowScanner originals;
+  private final SourcePartitions partitions;
   private final RowScanner copies;
   private final RowScanner newCopies;
   private final Threads threads =
@@ -94,8 +95,8 @@ final class MigrationPass implements AutoCloseable {
   /// @param sample receives the keys for [#sampleHasChanged], and outlives the pass
   /// @param isReadOnly whether a row that differs is an error instead of being written or deleted
   MigrationPass(
-      RemoteCollection source,
       RowScanner originals,
+      SourcePartitions partitions,
       RemoteCollection target,
       CollectionDefinition definition,
       Terminal terminal,
@@ -103,13 +104,14 @@ final class MigrationPass implements AutoCloseable {
       boolean isReadOnly) {
     this.sample = sample;
     this.isReadOnly = isReadOnly;
-    this.source = source;
+    this.source = partitions.source();
     this.target = target;
     this.definition = definition;
     this.terminal = terminal;
     this.schema = definition.schema();
     this.key = schema.primaryKey().name();
     this.originals = originals;
+    this.partitions = partitions;
     this.copies = new RowScanner(target, definition);
     this.newCopies = new RowScanner(target, definition);
   }
@@ -129,21 +131,20 @@ final class MigrationPass implements AutoCloseable {
   /// @param rewritesAll whether to write the equal rows too
   void compareRows(long total, boolean rewritesAll) {
     try (Progress progress = new Progress(terminal, "migrating " + source, "rows")) {
-      for (String partition : definition.scanUnits()) {
-        join(
-            new Join(originals, copies, partition, /* filter= */ ""),
-            rewritesAll ? (_, _) -> (_, _) -> false : this::sameValues,
-            (page, stale) -> {
-              count(partition, page);
-              if (stale.cardinality() * MAX_DEFERRED_PART > page.rows()) {
-                write(partition, page.take(stale));
-              } else {
-                stale.stream().forEach(row -> suspects.add(partition, page.key(row)));
-              }
-              progress.update(rows, total);
-            },
-            extra -> extras.add(partition, extra));
-      }
+      partitions.forEach(partition ->
+          join(
+              new Join(originals, copies, partition, /* filter= */ ""),
+              rewritesAll ? (_, _) -> (_, _) -> false : this::sameValues,
+              (page, stale) -> {
+                count(partition, page);
+                if (stale.cardinality() * MAX_DEFERRED_PART > page.rows()) {
+                  write(partition, page.take(stale));
+                } else {
+                  stale.stream().forEach(row -> suspects.add(partition, page.key(row)));
+                }
+                progress.update(rows, total);
+              },
+              extra -> extras.add(partition, extra)));
     }
     compareSuspects();
   }
@@ -155,19 +156,18 @@ final class MigrationPass implements AutoCloseable {
     RowScanner times = originals.select(fields);
     RowScanner copiedTimes = copies.select(fields);
     try (Progress progress = new Progress(terminal, "comparing the times of " + source, "rows")) {
-      for (String partition : definition.scanUnits()) {
-        join(
-            new Join(times, copiedTimes, partition, /* filter= */ ""),
-            (page, copy) -> sameTimes(page, copy, field, earlier),
-            (page, stale) -> {
-              count(partition, page);
-              noteLatest(page, field);
-              stale.stream().forEach(row -> suspects.add(partition, page.key(row)));
-              trusted += page.rows() - stale.cardinality();
-              progress.update(rows, total);
-            },
-            extra -> extras.add(partition, extra));
-      }
+      partitions.forEach(partition ->
+          join(
+              new Join(times, copiedTimes, partition, /* filter= */ ""),
+              (page, copy) -> sameTimes(page, copy, field, earlier),
+              (page, stale) -> {
+                count(partition, page);
+                noteLatest(page, field);
+                stale.stream().forEach(row -> suspects.add(partition, page.key(row)));
+                trusted += page.rows() - stale.cardinality();
+                progress.update(rows, total);
+              },
+              extra -> extras.add(partition, extra)));
     }
     compareSuspects();
   }
@@ -176,11 +176,14 @@ final class MigrationPass implements AutoCloseable {
     long total = suspects.size();
     try (Progress progress = new Progress(terminal, "updating " + target, "rows")) {
       suspects.drain((partition, keys) -> {
-        join(
-            new Join(originals, copies, partition, Page.keyFilter(key, keys)),
-            this::sameValues,
-            (page, stale) -> write(partition, page.take(stale)),
-            extra -> extras.add(partition, extra));
+        partitions.read(
+            partition,
+            () ->
+                join(
+                    new Join(originals, copies, partition, Page.keyFilter(key, keys)),
+                    this::sameValues,
+                    (page, stale) -> write(partition, page.take(stale)),
+                    extra -> extras.add(partition, extra)));
         progress.update(total - suspects.size(), total);
       });
     }
@@ -193,22 +196,25 @@ final class MigrationPass implements AutoCloseable {
   void deleteExtras(boolean isFinal) {
     RowScanner current = originals.keysOnly();
     try (KeySpool confirmed = new KeySpool()) {
-      extras.drain((partition, keys) -> {
-        String filter = Page.keyFilter(key, keys);
-        long present = originals.countRows(partition, filter);
-        if (present > 0 && isFinal) {
-          throw Migration.stillWritten("it has rows that its scan did not return");
-        }
-        Set<String> absent = new LinkedHashSet<>(keys);
-        if (present > 0) {
-          current.refresh();
-          forEachKey(current, partition, /* after= */ null, filter, absent::remove);
-        }
-        // The scan may be cut short again, so the count must account for what it returned.
-        if (keys.size() - absent.size() >= present) {
-          absent.forEach(each -> confirmed.add(partition, each));
-        }
-      });
+      extras.drain((partition, keys) ->
+          partitions.read(
+              partition,
+              () -> {
+                String filter = Page.keyFilter(key, keys);
+                long present = originals.countRows(partition, filter);
+                if (present > 0 && isFinal) {
+                  throw Migration.stillWritten("it has rows that its scan did not return");
+                }
+                Set<String> absent = new LinkedHashSet<>(keys);
+                if (present > 0) {
+                  current.refresh();
+                  forEachKey(current, partition, /* after= */ null, filter, absent::remove);
+                }
+                // The scan may be cut short again, so the count must account for what it returned.
+                if (keys.size() - absent.size() >= present) {
+                  absent.forEach(each -> confirmed.add(partition, each));
+                }
+              }));
       Migration.checkSameCollection(source, definition);
       confirmed.drain((partition, keys) -> {
         checkWritable(keys.getFirst());
@@ -366,12 +372,15 @@ final class MigrationPass implements AutoCloseable {
     }
   }
 
+  private void write(String partition, Page page) {
+    if (page.rows() > 0) {
+      page.forEachBatch(batch -> replace(partition, batch));
+    }
+  }
+
   /// Replaces rows and verifies the result. An upsert would generate new keys or apply the version
   /// rule. If the command is killed between the two requests, the next pass finds the rows missing.
-  private void write(String partition, Page page) {
-    if (page.rows() == 0) {
-      return;
-    }
+  private void replace(String partition, Page page) {
     checkWritable(page.key(0));
     String keys = page.keyFilter(key);
     long start = terminal.clock().nanoTime();

@@ -10,6 +10,9 @@ import io.elanus.common.ingest.NamedColumn;
 import io.elanus.common.ingest.StringEncodedTypes;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /// Compares the rows of a page with their copies from another server. Numbers and vectors are
 /// compared by their bits, so NaN equals itself.
@@ -35,26 +38,37 @@ final class RowComparator {
 
   private boolean isEqual(NamedColumn named, int row, Column copy, int copyRow) {
     Column original = named.column();
-    if (original.isNull(row) || copy.isNull(copyRow)) {
-      return original.isNull(row) == copy.isNull(copyRow);
-    }
-    if (!original.type().isVariableWidth()) {
-      return original.sliceAt(row).mismatch(copy.sliceAt(copyRow)) < 0;
-    }
-    if (Arrays.equals(original.bytesAt(row), copy.bytesAt(copyRow))) {
+    boolean hasNull = original.isNull(row) || copy.isNull(copyRow);
+    if (!hasNull
+        && (original.type().isVariableWidth()
+            ? Arrays.equals(original.bytesAt(row), copy.bytesAt(copyRow))
+            : original.sliceAt(row).mismatch(copy.sliceAt(copyRow)) < 0)) {
       return true;
     }
-    // The servers may format the same value differently.
     FieldSchema field = schema.field(named.name());
-    if (field == null || !(field.type() == DataType.JSON || field.type().isStringEncoded())) {
-      return false;
+    if (field != null && field.type() == DataType.JSON) {
+      return Objects.equals(json(field, original, row), json(field, copy, copyRow));
     }
-    String left = original.stringAt(row);
-    String right = copy.stringAt(copyRow);
-    return field.type() == DataType.JSON
-        ? ExactJson.DOUBLE
-            .read(left.isEmpty() ? "null" : left)
-            .equals(ExactJson.DOUBLE.read(right.isEmpty() ? "null" : right))
-        : StringEncodedTypes.isSameValue(field.type(), left, right);
+    if (hasNull) {
+      // The target computes the output of a function that the source has yet to fill in.
+      return original.isNull(row)
+          && (copy.isNull(copyRow) || (field != null && field.flags().functionOutput()));
+    }
+    // The servers may format the same value differently.
+    return field != null
+        && field.type().isStringEncoded()
+        && StringEncodedTypes.isSameValue(
+            field.type(), original.stringAt(row), copy.stringAt(copyRow));
+  }
+
+  /// Returns a JSON value by its meaning. An insert stores the forms of a missing one alike.
+  private static @Nullable JsonNode json(FieldSchema field, Column column, int row) {
+    String text = column.isNull(row) ? "" : column.stringAt(row);
+    if (field.isDynamic() && (text.isEmpty() || text.equals("null"))) {
+      return ExactJson.DOUBLE.read("{}");
+    }
+    return text.isEmpty() && field.isNullable()
+        ? null
+        : ExactJson.DOUBLE.read(text.isEmpty() ? "null" : text);
   }
 }

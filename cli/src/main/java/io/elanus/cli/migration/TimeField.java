@@ -91,26 +91,30 @@ record TimeField(String name, DataType type) {
   }
 
   /// Scans the times of all rows, and returns null if none has one.
-  @Nullable Latest findLatest(RowScanner rows, String key) {
+  @Nullable Latest findLatest(RowScanner rows, String key, SourcePartitions partitions) {
     RowScanner times = rows.select(List.of(key, name));
-    String latest = null;
-    long tied = 0;
-    long total = 0;
-    for (Page page = times.next(/* partition= */ "", /* after= */ null, /* filter= */ "");
-        page != null;
-        page = times.next(/* partition= */ "", page.lastKey(), /* filter= */ "")) {
-      Column column = page.column(name);
-      total += page.rows();
-      for (int row = 0; row < page.rows(); row++) {
-        String time = at(column, row);
-        if (time != null && (latest == null || compare(time, latest) >= 0)) {
-          tied = time.equals(latest) ? tied + 1 : 1;
-          latest = time;
+    var found =
+        new Object() {
+          @Nullable String latest;
+          long tied;
+          long total;
+        };
+    partitions.forEach(partition -> {
+      for (Page page = times.next(partition, /* after= */ null, /* filter= */ "");
+          page != null;
+          page = times.next(partition, page.lastKey(), /* filter= */ "")) {
+        Column column = page.column(name);
+        found.total += page.rows();
+        for (int row = 0; row < page.rows(); row++) {
+          String time = at(column, row);
+          if (time != null && (found.latest == null || compare(time, found.latest) >= 0)) {
+            found.tied = time.equals(found.latest) ? found.tied + 1 : 1;
+            found.latest = time;
+          }
         }
       }
-    }
-    return latest == null
-        ? null
-        : new Latest(name, latest, tied <= MAX_TIED_ROWS || tied <= MAX_TIED_SHARE * total);
+    });
+    boolean isOpen = found.tied <= MAX_TIED_ROWS || found.tied <= MAX_TIED_SHARE * found.total;
+    return found.latest == null ? null : new Latest(name, found.latest, isOpen);
   }
 }

@@ -134,9 +134,7 @@ final class CatalogServiceImpl implements CatalogService {
             || request.deleteKeys().contains(PropertyKeys.ALLOW_INSERT_AUTO_ID)
             || request.set().containsKey(PropertyKeys.ALLOW_INSERT_AUTO_ID);
     CompletableFuture<Void> advanced = adoptsKeys ? tso.advanceIdsToNow() : Futures.done();
-    return advanced.thenCompose(_ ->
-        runner.run(
-            context, request, alterations::alterProperties));
+    return advanced.thenCompose(_ -> runner.run(context, request, alterations::alterProperties));
   }
 
   private CompletableFuture<DdlResponse> dropById(CallContext context, CollectionMeta target) {
@@ -171,8 +169,7 @@ final class CatalogServiceImpl implements CatalogService {
           runner.run(context, r, _ -> collections.replace(r, importCoord));
       case DdlRequest.UndropCollection r -> runner.run(context, r, collections::undrop);
       case DdlRequest.PurgeCollection r -> runner.run(context, r, retention::purge);
-      case DdlRequest.TruncateCollection r ->
-          runner.run(context, r, collections::truncate);
+      case DdlRequest.TruncateCollection r -> runner.run(context, r, collections::truncate);
       case DdlRequest.RenameCollection r -> runner.run(context, r, collections::rename);
       case DdlRequest.AlterCollection r -> alterProperties(context, r);
       case DdlRequest.AlterField r -> runner.run(context, r, alterations::alterField);
@@ -182,8 +179,7 @@ final class CatalogServiceImpl implements CatalogService {
       case DdlRequest.Functions r -> runner.run(context, r, functions::alter);
       case DdlRequest.FenceWrites r -> fences.alter(context, r);
       case DdlRequest.CreatePartition r -> runner.run(context, r, partitions::create);
-      case DdlRequest.DropPartition r ->
-          runner.run(context, r, partitions::drop);
+      case DdlRequest.DropPartition r -> runner.run(context, r, partitions::drop);
       case DdlRequest.CreateAlias r -> runner.run(context, r, aliases::create);
       case DdlRequest.AlterAlias r -> runner.run(context, r, aliases::alter);
       case DdlRequest.DropAlias r -> runner.run(context, r, aliases::drop);

@@ -12,8 +12,8 @@ import java.util.Optional;
 final class MigrationGuard {
   private MigrationGuard() {}
 
-  /// Throws QUOTA_EXCEEDED if the lock excludes `request`. The caller holds the DDL's locks, so
-  /// the holder cannot change before the request takes effect.
+  /// Throws QUOTA_EXCEEDED if the lock excludes `request`. The caller holds the DDL's locks, so the
+  /// holder cannot change before the request takes effect.
   static void check(Catalog catalog, DdlRequest request, String requestId) {
     Optional<CollectionMeta> written =
         switch (request) {

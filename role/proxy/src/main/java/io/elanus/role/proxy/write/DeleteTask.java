@@ -53,7 +53,10 @@ public final class DeleteTask {
     }
     WalWriter.Write write = writer.begin(context);
     return steps.withFreshSchema(
-        write, request, /* schemaTimestamp= */ 0, (collection, _) -> delete(write, collection, request));
+        write,
+        request,
+        /* schemaTimestamp= */ 0,
+        (collection, _) -> delete(write, collection, request));
   }
 
   private CompletableFuture<WriteResponse> delete(

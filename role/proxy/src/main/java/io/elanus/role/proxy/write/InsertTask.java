@@ -87,7 +87,10 @@ public final class InsertTask {
         collection,
         request.columns(),
         bytes,
-        () -> mode == WriteMode.COPY ? copy(write, collection, request) : insert(write, collection, request, mayReplace));
+        () ->
+            mode == WriteMode.COPY
+                ? copy(write, collection, request)
+                : insert(write, collection, request, mayReplace));
   }
 
   private CompletableFuture<WriteResponse> copy(
@@ -108,8 +111,7 @@ public final class InsertTask {
       CachedCollection collection,
       WriteRequest.Insert request,
       boolean mayReplace) {
-    RowAssembler rows =
-new RowAssembler(collection.meta(), request.columns(), request.rowCount());
+    RowAssembler rows = new RowAssembler(collection.meta(), request.columns(), request.rowCount());
     FieldSchema key = collection.primaryKey();
     boolean generate = key.isAutoId();
     if (generate && rows.has(key)) {
