@@ -56,6 +56,11 @@ final class ModelHttpClient implements AutoCloseable {
 
   private static final int MAX_ERROR_BODY_CHARS = 500;
 
+  /// The reason phrases of common rejections, which Milvus's messages have and the JDK does not
+  /// report.
+  private static final Map<Integer, String> REASONS =
+      Map.of(400, " Bad Request", 401, " Unauthorized", 403, " Forbidden", 404, " Not Found");
+
   private final int maxAttempts;
   private final Threads threads;
   private final Executor executor;
@@ -90,8 +95,8 @@ final class ModelHttpClient implements AutoCloseable {
 
   /// Sends `body` and returns the parsed response. Fails with SERVICE_UNAVAILABLE once the retries
   /// are exhausted or the provider asks for too long a wait, with FUNCTION_FAILED if the provider
-  /// rejects the request, or with DEADLINE_EXCEEDED if an attempt would start after the deadline. A
-  /// cancellation aborts the exchange and fails the call.
+  /// rejects the request, or with DEADLINE_EXCEEDED once the deadline has passed. A cancellation
+  /// aborts the exchange and fails the call.
   CompletableFuture<JsonNode> post(
       URI uri, Map<String, String> headers, JsonNode body, CallContext context) {
     HttpRequest.Builder request =
@@ -117,7 +122,7 @@ final class ModelHttpClient implements AutoCloseable {
             () -> {
               context.cancellation().check();
               return context.deadline().hasPassed(threads.clock())
-                  ? CompletableFuture.failedFuture(DbException.of(ErrorCode.DEADLINE_EXCEEDED))
+                  ? CompletableFuture.failedFuture(deadlineExceeded())
                   : exchange(request, context)
                       .thenApply(response -> {
                         requestedWait.set(retryAfter(response));
@@ -129,6 +134,11 @@ final class ModelHttpClient implements AutoCloseable {
                     classify(cause), retries, requestedWait.getAndSet(Duration.ZERO), context),
             cancelled::thenRun)
         .whenComplete((_, _) -> wakeUp.close());
+  }
+
+  private static DbException deadlineExceeded() {
+    return DbException.withExactMessage(
+        ErrorCode.DEADLINE_EXCEEDED, "call service failed: context deadline exceeded");
   }
 
   /// Returns the delay before the next attempt, or throws if there is none.
@@ -180,9 +190,13 @@ final class ModelHttpClient implements AutoCloseable {
                 executor,
                 () -> {
                   result.completeExceptionally(
-                      DbException.withMessageSuffix(
-                          ErrorCode.SERVICE_UNAVAILABLE,
-                          "call service failed: no response within " + timeout.toSeconds() + " s"));
+                      timeout.compareTo(TIMEOUT) < 0
+                          ? deadlineExceeded()
+                          : DbException.withMessageSuffix(
+                              ErrorCode.SERVICE_UNAVAILABLE,
+                              "call service failed: no response within "
+                                  + timeout.toSeconds()
+                                  + " s"));
                   exchange.cancel(true);
                 });
     Cancellation.Registration abort = context.cancellation().onCancel(_ -> exchange.cancel(true));
@@ -214,7 +228,13 @@ final class ModelHttpClient implements AutoCloseable {
           body.length() > MAX_ERROR_BODY_CHARS
               ? body.substring(0, MAX_ERROR_BODY_CHARS) + " …"
               : body;
-      String message = "call service failed, errs:[" + status + ", " + excerpt + "]";
+      String message =
+          "call service failed, errs:["
+              + status
+              + REASONS.getOrDefault(status, "")
+              + ", "
+              + excerpt
+              + "]";
       throw status == 429 || status >= 500
           ? DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, message)
           : DbException.withMessagePrefix(ErrorCode.FUNCTION_FAILED, message);

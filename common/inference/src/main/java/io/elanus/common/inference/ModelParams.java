@@ -94,7 +94,8 @@ class ModelParams {
     }
     if (!text.equals("true") && !text.equals("false")) {
       throw DbException.invalid(
-          "[%s param's value: %s] is invalid, only supports: [true/false]".formatted(name, text));
+          "[%s param's value: %s] is invalid, only supports: [true/false]; it is not bool type"
+              .formatted(name, text));
     }
     return members.put(name, text.equals("true"));
   }

@@ -1,6 +1,7 @@
 package io.elanus.common.inference;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
@@ -27,9 +28,18 @@ record RerankProvider(
     private static final ResponseDecoder RESULTS =
         new ResponseDecoder("/results", "relevance_score");
 
-    /// Returns the scores in input order.
+    /// Returns the scores in input order. Throws FUNCTION_FAILED if they cannot be assigned to
+    /// inputs.
     List<Float> scores(JsonNode response) {
-      return ModelHttpClient.sortByIndex(response.at(items), "index").stream()
+      List<JsonNode> results = ModelHttpClient.sortByIndex(response.at(items), "index");
+      for (int i = 0; i < results.size(); i++) {
+        if (results.get(i).has("index") && results.get(i).get("index").asInt(-1) != i) {
+          throw DbException.withMessagePrefix(
+              ErrorCode.FUNCTION_FAILED,
+              "call rerank service failed, invalid or duplicated result index");
+        }
+      }
+      return results.stream()
           .map(item -> item.path(score))
           .filter(JsonNode::isNumber)
           .map(JsonNode::floatValue)

@@ -4,8 +4,11 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.schema.ModelId;
+import io.elanus.base.time.Clock;
+import io.elanus.base.time.Deadline;
 import io.elanus.engine.model.LocalModels;
 import io.elanus.wire.service.CallContext;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -19,12 +22,14 @@ public final class TextReranker implements AutoCloseable {
   private final int localBatch;
 
   private final ModelConfig config;
+  private final Clock clock;
   private final ModelHttpClient http;
   private final LocalModels local;
 
   /// Creates the service. The caller retains ownership of `local`.
   public TextReranker(ModelConfig config, Threads threads, LocalModels local) {
     this.config = config;
+    this.clock = threads.clock();
     this.local = local;
     this.localBatch = 8 * threads.cores();
     this.http = new ModelHttpClient(threads);
@@ -57,7 +62,10 @@ public final class TextReranker implements AutoCloseable {
       limit = new BatchLimit(localBatch);
     } else {
       RerankProvider provider = RerankProvider.of(modelParams);
-      ranker = (query, documents) -> callProvider(provider, query, documents, context);
+      Duration timeout =
+          Duration.ofMillis(Math.min(modelParams.getLong("timeout_ms", 0), Integer.MAX_VALUE));
+      ranker =
+          (query, documents) -> callProvider(provider, query, documents, limited(context, timeout));
       limit = provider.limit();
     }
     CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
@@ -80,6 +88,13 @@ public final class TextReranker implements AutoCloseable {
     return done.thenApply(_ -> scores);
   }
 
+  /// Limits one batch, with its retries, to `timeout` if that is positive.
+  private CallContext limited(CallContext context, Duration timeout) {
+    return timeout.isPositive()
+        ? context.withDeadline(context.deadline().earlier(Deadline.after(clock, timeout)))
+        : context;
+  }
+
   /// A reranking model, either local or remote.
   private interface Ranker {
     CompletableFuture<List<Float>> scores(String query, List<String> documents);
@@ -97,7 +112,7 @@ public final class TextReranker implements AutoCloseable {
           if (scores.size() != documents.size()) {
             throw DbException.withMessagePrefix(
                 ErrorCode.FUNCTION_FAILED,
-                "call rerank service failed, %d docs but got %d scores"
+                "call rerank service failed, %d docs but got %d scores: the number of docs and scores does not match"
                     .formatted(documents.size(), scores.size()));
           }
           return scores;

@@ -237,7 +237,7 @@ class TextEmbeddingsTest {
     assertThatThrownBy(() ->
             vector(
                 function("siliconflow", Map.of("credential", "mine")), "a", /* isQuery= */ false))
-        .hasMessageContaining("call service failed, errs:[401, who are you?]")
+        .hasMessageContaining("call service failed, errs:[401 Unauthorized, who are you?]")
         .hasMessageNotContaining("secret");
     assertThat(ConfigBinder.bind(ModelConfig.class, Settings.of(settings)).toString())
         .doesNotContain("secret");

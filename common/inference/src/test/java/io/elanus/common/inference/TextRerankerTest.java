@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -179,6 +180,35 @@ class TextRerankerTest {
                 List.of("q"),
                 List.of(List.of("a", "b"))))
         .hasMessageContaining("call rerank service failed, 2 docs but got 1 scores");
+  }
+
+  @Test
+  void rejectsScoresThatDoNotMatchTheDocuments() {
+    for (int index : new int[] {0, 2}) {
+      stub.handler = _ -> "[{\"index\":0,\"score\":0.5},{\"index\":" + index + ",\"score\":1}]";
+
+      assertThatThrownBy(() ->
+              scores(
+                  Map.of("provider", "tei", "endpoint", stub.address),
+                  List.of("q"),
+                  List.of(List.of("a", "b"))))
+          .hasMessageContaining("invalid or duplicated result index");
+    }
+  }
+
+  @Test
+  void givesUpAfterTheTimeoutOfTheFunction() {
+    CompletableFuture<String> response = new CompletableFuture<>();
+    stub.handler = _ -> response.join();
+    Map<String, String> params =
+        Map.of("provider", "tei", "endpoint", stub.address, "timeout_ms", "50");
+
+    try {
+      assertThatThrownBy(() -> scores(params, List.of("q"), List.of(List.of("a"))))
+          .hasMessageContaining("deadline exceeded");
+    } finally {
+      response.complete("[]");
+    }
   }
 
   /// The model multiplies the counts of `a` in the query and in the document. The score is the
