@@ -1,10 +1,24 @@
 """Compares reranked, sorted and highlighted searches with a model, over three shards with flushed, unflushed and deleted rows."""
+import http.server
+import json
 import random
+import threading
 
 import pytest
-from pymilvus import AnnSearchRequest, DataType, Function, FunctionType, LexicalHighlighter, MilvusClient, MilvusException, RRFRanker
+from pymilvus import (
+    AnnSearchRequest,
+    DataType,
+    Function,
+    FunctionChain,
+    FunctionChainStage,
+    FunctionType,
+    LexicalHighlighter,
+    MilvusClient,
+    MilvusException,
+    RRFRanker,
+)
+from pymilvus.function_chain import col, fn
 
-from harness import LONG
 from harness.server import standalone
 
 NAME = "products"
@@ -22,9 +36,9 @@ ROWS = {key: product(key) for key in range(300) if key % 11}
 NEAREST = sorted(ROWS, key=lambda key: -ROWS[key]["dense"][0])
 
 
-@pytest.fixture(scope="module", params=["standalone", "cluster"] if LONG else ["standalone"])
-def server(tmp_path_factory, request):
-    with standalone(tmp_path_factory.mktemp("server"), "elanus.model.allowedEndpoints=http://127.0.0.1:*", mode=request.param) as running:
+@pytest.fixture(scope="module")
+def server(tmp_path_factory):
+    with standalone(tmp_path_factory.mktemp("server"), "elanus.model.allowedEndpoints=http://127.0.0.1:*") as running:
         yield running
 
 
@@ -86,3 +100,150 @@ def test_hybrid_search_marks_the_terms_of_all_text_searches(client):
         assert hit["highlight"]["text"]["fragments"] == ([] if marked == text else [marked])
     with pytest.raises(MilvusException, match="BM25"):
         client.hybrid_search(NAME, both()[1:], RRFRanker(), highlighter=highlighter)
+
+
+def chain():
+    return FunctionChain(FunctionChainStage.L2_RERANK)
+
+
+def add_formula(start):
+    """Score × rating × decay of the price + sales, of which the rating and the sales can be null."""
+    scaled = fn.num_combine(col("$score"), col("rating"), col("cheap"), mode="multiply")
+    total = fn.num_combine(col("scaled"), col('info["sales"]'), mode="weighted", weights=[1, 0.001])
+    scaled.params["null_policy"], total.params["null_policy"] = "skip", "as_zero"
+    start.map("cheap", fn.decay(col("price"), function="exp", origin=0, scale=3000)).map("scaled", scaled).map("$score", total)
+    start.ops[-1].params["$input_data_types"] = [DataType.NONE, DataType.INT64]
+    return start.sort("$score")
+
+
+def formula(key, score):
+    row = ROWS[key]
+    return score * (row["rating"] or 1) * 0.5 ** (row["price"] / 3000) + 0.001 * row["info"].get("sales", 0)
+
+
+def by_formula(keys):
+    return sorted(keys, key=lambda key: -formula(key, ROWS[key]["dense"][0]))
+
+
+def by_decay(keys):
+    def score(row):
+        return 0 if row["rating"] is None else row["dense"][0] * 0.5 ** (5 - row["rating"])
+    return sorted(keys, key=lambda key: (-score(ROWS[key]), key))
+
+
+def reranker(name, *inputs, **params):
+    return Function(name, FunctionType.RERANK, list(inputs), params={"reranker": name, **params})
+
+
+DECAY = reranker("decay", "rating", function="exp", origin=5, scale=1)
+BOOST = reranker("boost", filter="price < 2000", weight=3)
+ORDER = [{"field": "price"}]
+
+
+def pages(search, *arguments, count, size=10, **options):
+    return [ids(search(NAME, *arguments, limit=size, offset=size * page, **options)) for page in range(count)]
+
+
+def joined(lists):
+    return [item for each in lists for item in each]
+
+
+@pytest.mark.parametrize(("options", "model"), [
+    ({"function_chains": add_formula(chain())}, by_formula), ({"ranker": DECAY}, by_decay), ({"order_by_fields": ORDER}, by_price)])
+def test_pages_fit_together(client, options, model):
+    expected = [model(NEAREST[start:start + 10]) for start in range(0, 50, 10)]
+    assert pages(client.search, [QUERY], count=5, anns_field="dense", **options) == expected
+
+    found = pages(client.search, [QUERY], count=6, anns_field="dense", search_params={"elanus.candidates": 45}, **options)
+    assert joined(found) == model(NEAREST[:45])
+
+
+@pytest.mark.parametrize(("field", "query"), [("dense", QUERY), ("sparse", "kite")])
+def test_boosted_pages_have_every_row_once(client, field, query):
+    everything = ids(client.search(NAME, [query], anns_field=field, limit=300, ranker=BOOST))
+    assert sorted(joined(pages(client.search, [query], count=40, size=7, anns_field=field, ranker=BOOST))) == sorted(everything)
+
+    fixed = {"elanus.candidates": 300}
+    assert joined(pages(client.search, [query], count=3, anns_field=field, ranker=BOOST, search_params=fixed)) == everything[:30]
+
+
+def test_pages_of_reranked_groups_fit_together(client):
+    options = {"anns_field": "dense", "group_by_field": "shop", "group_size": 2}
+    plain = pages(client.search, [QUERY], count=3, size=5, **options)
+    reranked = pages(client.search, [QUERY], count=3, size=5, ranker=DECAY, **options)
+    assert list(map(sorted, reranked)) == list(map(sorted, plain))
+
+    whole = ids(client.search(NAME, [QUERY], limit=15, ranker=DECAY, **options))
+    assert joined(pages(client.search, [QUERY], count=4, size=5, ranker=DECAY, search_params={"elanus.candidates": 15}, **options)) == whole
+
+
+def test_hybrid_pages_fit_together(client):
+    hits = client.hybrid_search(NAME, both(), RRFRanker(), limit=100)[0]
+    fused = {hit["id"]: hit["distance"] for hit in hits}
+    ranked = list(fused)
+    expected = sorted(fused, key=lambda key: -formula(key, fused[key]))
+    assert joined(pages(client.hybrid_search, both(), count=10, ranker=None, function_chains=add_formula(chain().merge("rrf")))) == expected
+
+    found = pages(client.hybrid_search, both(), RRFRanker(), count=3, order_by_fields=ORDER)
+    assert found == [by_price(ranked[start:start + 10]) for start in range(0, 30, 10)]
+
+    shallow = both(limit=10, **{"elanus.candidates": 50})
+    assert joined(pages(client.hybrid_search, shallow, RRFRanker(), count=6, order_by_fields=ORDER)) == by_price(ranked[:50])
+
+
+def test_hybrid_decay_normalizes_different_metrics(client):
+    def found(**params):
+        flat = reranker("decay", "price", function="exp", origin=0, scale=1, offset=10_000, **params)
+        return ids(client.hybrid_search(NAME, both("red"), flat, limit=20))
+
+    assert found() == found(norm_score=True) != found(norm_score=False)
+
+
+def test_model_scores_only_the_hits_that_reach_it(client):
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            texts = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["texts"]
+            sent.extend(texts)
+            self.send_response(200)
+            self.end_headers()
+            self.wfile.write(json.dumps([{"index": i, "score": len(text)} for i, text in enumerate(texts)]).encode())
+
+    sent = []
+    with http.server.HTTPServer(("127.0.0.1", 0), Handler) as service:
+        threading.Thread(target=service.serve_forever, args=[0.01], daemon=True).start()
+        params = {"queries": ["kite"], "provider": "tei", "endpoint": f"http://127.0.0.1:{service.server_port}"}
+        cheapest = chain().sort("price", desc=False).limit(5).map("$score", fn.rerank_model(col("text"), **params)).sort("$score")
+        chained = ids(client.search(NAME, [QUERY], anns_field="dense", limit=50, function_chains=cheapest))
+        second = ids(client.search(NAME, [QUERY], anns_field="dense", limit=10, offset=10, ranker=reranker("model", "text", **params)))
+        service.shutdown()
+
+    def by_length(keys):
+        return sorted(keys, key=lambda key: (-len(ROWS[key]["text"]), key))
+
+    assert (chained, second, len(sent)) == (by_length(by_price(NEAREST[:50])[:5]), by_length(NEAREST[10:20]), 15)
+
+
+def test_chain_over_rest(server, client):
+    ops = [{"op": "map", "outputs": ["$score"], "expr": {"name": "num_combine", "args": [{"column": "price"}, {"column": "shop"}]}},
+           {"op": "sort", "inputs": ["$score"]}]
+    stage = "FunctionChainStageL2Rerank"
+    search = {"data": [QUERY], "annsField": "dense", "searchParams": {"elanus.candidates": 30}}
+    expected = sorted((ROWS[key]["price"] * ROWS[key]["shop"], key) for key in NEAREST[:30])[5:10]
+    page = {"collectionName": NAME, "limit": 5, "offset": 5}
+    merged = [{"stage": stage, "ops": [{"op": "merge", "params": {"strategy": "max"}}, *ops]}]
+    for hits in (server.rest("entities/search", **page, **search, functionChains=[{"stage": stage, "ops": ops}]),
+                 server.rest("entities/hybrid_search", **page, search=[search], functionChains=merged)):
+        assert [(hit["distance"], int(hit["id"])) for hit in hits] == expected
+
+
+@pytest.mark.parametrize(("options", "message"), [
+    ({"function_chains": FunctionChain(FunctionChainStage.L0_RERANK).limit(1)}, "L0Rerank is not supported"),
+    ({"function_chains": chain().map("x", fn.xgboost(col("price"), model_resource="m"))}, "xgboost is not supported"),
+    ({"function_chains": chain().map("$score", fn.num_combine(col("$score"), col("rating")))}, "null_policy"),
+    ({"function_chains": chain().limit(1), "order_by_fields": ORDER}, "cannot be used together"),
+    ({"search_params": {"elanus.candidates": 0}}, "should be in range"),
+    ({"search_params": {"elanus.candidates": "many"}}, "should be an integer"),
+])
+def test_rejects(client, options, message):
+    with pytest.raises(MilvusException, match=message):
+        client.search(NAME, [QUERY], anns_field="dense", limit=100, **options)

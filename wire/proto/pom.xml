@@ -66,6 +66,7 @@
                 <copy file="newer.proto" todir="${project.build.directory}/proto-${milvus.sdk.version}"/>
                 <copy file="replication.proto" todir="${project.build.directory}/proto-${milvus.sdk.version}"/>
                 <copy file="row_policies.proto" todir="${project.build.directory}/proto-${milvus.sdk.version}"/>
+                <copy file="function_chain.proto" todir="${project.build.directory}/proto-${milvus.sdk.version}"/>
               </target>
             </configuration>
           </execution>

@@ -74,7 +74,8 @@ def test_remote_embedding_and_reranking(endpoint):
         params={**params, "reranker": "model", "queries": ["b", "a"]},
     )
     ranked = client.search(
-        "models", data=["aaa", "bbb"], anns_field="v", limit=2, offset=1, ranker=ranker, consistency_level="Strong"
+        "models", data=["aaa", "bbb"], anns_field="v", limit=2, offset=1, ranker=ranker, consistency_level="Strong",
+        search_params={"params": {"elanus.candidates": 3}},
     )
     # The three nearest rows are reranked, and the offset skips the best of them.
     assert [[(hit["id"], hit["distance"]) for hit in hits] for hits in ranked] == [

@@ -28,6 +28,9 @@ public final class PropertyKeys {
   /// a search parameter, a property of a database and a setting.
   public static final String SEARCH_RECALL = "elanus.search.recall";
 
+  /// The search parameter for the number of hits that are reranked or sorted.
+  public static final String CANDIDATES = "elanus.candidates";
+
   /// Whether loaded data is memory-mapped. Also valid on fields and indexes.
   public static final String MMAP = "mmap.enabled";
 

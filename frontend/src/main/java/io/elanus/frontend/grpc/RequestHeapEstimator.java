@@ -6,12 +6,15 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
 import io.elanus.common.ingest.JsonHeapEstimator;
+import io.elanus.frontend.grpc.convert.FunctionChainReader;
+import io.elanus.wire.proto.chain.FunctionChain;
 import io.elanus.wire.proto.common.KeyValuePair;
 import io.elanus.wire.proto.common.PlaceholderGroup;
 import io.elanus.wire.proto.milvus.AddCollectionFieldRequest;
 import io.elanus.wire.proto.milvus.CreateCollectionRequest;
 import io.elanus.wire.proto.milvus.DummyRequest;
 import io.elanus.wire.proto.milvus.GetMetricsRequest;
+import io.elanus.wire.proto.milvus.HybridSearchRequest;
 import io.elanus.wire.proto.milvus.InsertRequest;
 import io.elanus.wire.proto.milvus.RunAnalyzerRequest;
 import io.elanus.wire.proto.milvus.SearchRequest;
@@ -231,6 +234,12 @@ final class RequestHeapEstimator {
     int start = offset + in.getTotalBytesRead();
     in.skipRawBytes(length);
     bytes += UNKNOWN_BYTES + length;
+    int number = WireFormat.getTagFieldNumber(tag);
+    if ((SearchRequest.getDescriptor().equals(type) && number == FunctionChainReader.SEARCH_FIELD)
+        || (HybridSearchRequest.getDescriptor().equals(type)
+            && number == FunctionChainReader.HYBRID_SEARCH_FIELD)) {
+      addEmbedded(start, length, FunctionChain.getDescriptor());
+    }
     if (SearchRequest.getDescriptor().equals(type)) {
       bytes += 2L * length;
       FieldDescriptor newer = findField(SearchRequestPart.getDescriptor(), tag);

@@ -36,7 +36,13 @@ final class OpenApi {
           "rerank",
           "options" ->
           "object";
-      case "orderByFields", "ids", "fieldOps", "partitionNames", "outputFields", "search" ->
+      case "orderByFields",
+          "ids",
+          "fieldOps",
+          "partitionNames",
+          "outputFields",
+          "search",
+          "functionChains" ->
           "array";
       case "tags" -> "object";
       case "actions", "tagKeys" -> "array";

@@ -29,8 +29,6 @@ final class UnsupportedMembers {
           UnsupportedFeature.NESTED_PRINCIPAL,
           "writecondition",
           UnsupportedFeature.CONDITIONAL_UPSERT,
-          "functionchains",
-          UnsupportedFeature.FUNCTION_CHAINS,
           "externalsource",
           UnsupportedFeature.EXTERNAL_COLLECTIONS,
           "externalfield",

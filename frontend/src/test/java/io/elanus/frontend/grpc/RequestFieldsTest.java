@@ -7,6 +7,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Descriptors.ServiceDescriptor;
 import io.elanus.frontend.grpc.convert.RequestReader;
+import io.elanus.wire.proto.chain.FunctionChain;
 import io.elanus.wire.proto.common.PlaceholderGroup;
 import io.elanus.wire.proto.milvus.InsertRequest;
 import io.elanus.wire.proto.newer.SearchRequestPart;
@@ -152,7 +153,8 @@ class RequestFieldsTest {
             List.of(
                 CollectionSchema.getDescriptor(),
                 PlaceholderGroup.getDescriptor(),
-                SearchRequestPart.getDescriptor()));
+                SearchRequestPart.getDescriptor(),
+                FunctionChain.getDescriptor()));
     List<ServiceDescriptor> services =
         new ArrayList<>(SearchRequestPart.getDescriptor().getFile().getServices());
     services.add(InsertRequest.getDescriptor().getFile().findServiceByName("MilvusService"));

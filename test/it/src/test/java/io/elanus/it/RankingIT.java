@@ -210,8 +210,7 @@ class RankingIT {
   }
 
   /// The expected score is the L2 distance mapped to (0, 1], times a Gaussian of `num` with origin
-  /// 50, offset 5, scale 10 and decay 0.3. The 40 candidates are the request's offset plus its
-  /// limit.
+  /// 50, offset 5, scale 10 and decay 0.3. The candidates are the 40 nearest rows.
   @Test
   void appliesGaussianDecay() {
     float[] query = new float[DIM];
@@ -231,7 +230,7 @@ class RankingIT {
 
     List<Long> found =
         restSearch(
-            "'data':[[0,0,0,0]],'limit':30,'offset':10,"
+            "'data':[[0,0,0,0]],'limit':30,'offset':10,'searchParams':{'elanus.candidates':40},"
                 + function(
                     "['num'],'params':{'reranker':'decay','function':'gauss','origin':50,"
                         + "'scale':10,'offset':5,'decay':0.3}"));

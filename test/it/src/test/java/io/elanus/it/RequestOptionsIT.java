@@ -365,7 +365,8 @@ class RequestOptionsIT {
     HybridSearchRequest hybrid = request(HybridSearchRequest.class, "");
     assertRejected(grpc.delete(newer(delete, 9, "tenant")).getStatus(), "namespaces");
     assertRejected(grpc.upsert(newer(upsert, 14, "x")).getStatus(), "write_condition");
-    assertRejected(grpc.hybridSearch(newer(hybrid, 15, "x")).getStatus(), "function chains");
+    assertRejected(
+        grpc.hybridSearch(newer(hybrid, 15, "x")).getStatus(), "function chain can't be read");
     assertRejected(
         create(newer(CollectionSchema.getDefaultInstance(), 11, "s3://b")), "external collections");
     assertRejected(

@@ -7,6 +7,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.ArrayOp;
 import io.elanus.role.proxy.api.Consistency;
+import io.elanus.role.proxy.api.FunctionChain;
 import io.elanus.role.proxy.api.FunctionScore;
 import io.elanus.role.proxy.api.HybridSearchRequest;
 import io.elanus.role.proxy.api.QueryRequest;
@@ -14,6 +15,7 @@ import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.role.proxy.api.SearchRequest;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.role.proxy.read.AsOf;
+import io.elanus.role.proxy.validation.UnsupportedFeature;
 import io.elanus.wire.proto.common.HighlightType;
 import io.elanus.wire.proto.common.KeyValuePair;
 import io.elanus.wire.proto.common.PlaceholderGroup;
@@ -96,7 +98,10 @@ public final class RequestReader {
     HybridSearchRequest.checkSearchCount(request.getSubReqsCount());
     request.getSubReqsList().forEach(UnsupportedFields::checkNewer);
     rejectUnsupportedInHybridSearch(request);
-    return readHybridSearch(toHybridMessage(request), database);
+    return readHybridSearch(
+        toHybridMessage(request),
+        database,
+        FunctionChainReader.read(request, FunctionChainReader.SEARCH_FIELD));
   }
 
   private static io.elanus.wire.proto.milvus.HybridSearchRequest toHybridMessage(
@@ -142,6 +147,16 @@ public final class RequestReader {
   /// Converts a HybridSearch request in the resolved `database`.
   public static HybridSearchRequest readHybridSearch(
       io.elanus.wire.proto.milvus.HybridSearchRequest request, String database) {
+    return readHybridSearch(
+        request,
+        database,
+        FunctionChainReader.read(request, FunctionChainReader.HYBRID_SEARCH_FIELD));
+  }
+
+  private static HybridSearchRequest readHybridSearch(
+      io.elanus.wire.proto.milvus.HybridSearchRequest request,
+      String database,
+      List<FunctionChain> chains) {
     UnsupportedFields.checkNamespace(request.getNamespace());
     UnsupportedFields.checkNewer(request);
     HybridSearchRequest.checkSearchCount(request.getRequestsCount());
@@ -169,7 +184,7 @@ public final class RequestReader {
             request.getUseDefaultConsistency(),
             ConsistencyLevel.ofNumber(request.getConsistencyLevelValue()),
             request.getGuaranteeTimestamp()),
-        readFunctionScore(request.getFunctionScore()));
+        readFunctionScore(request.getFunctionScore()).withChains(chains));
   }
 
   /// Converts a Query request in the resolved `database`.
@@ -217,6 +232,9 @@ public final class RequestReader {
     if (request.getFunctionScore().getFunctionsCount() > 0) {
       throw DbException.invalid(
           "rerank functions must be set on the hybrid search, not on a sub-search");
+    }
+    if (request.getUnknownFields().hasField(FunctionChainReader.SEARCH_FIELD)) {
+      throw UnsupportedFeature.SUB_SEARCH_CHAINS.rejection("function_chains");
     }
     rejectUnsupportedInHybridSearch(request);
   }
@@ -266,7 +284,8 @@ public final class RequestReader {
             request.getUseDefaultConsistency(),
             ConsistencyLevel.ofNumber(request.getConsistencyLevelValue()),
             request.getGuaranteeTimestamp()),
-        readFunctionScore(request.getFunctionScore()),
+        readFunctionScore(request.getFunctionScore())
+            .withChains(FunctionChainReader.read(request, FunctionChainReader.SEARCH_FIELD)),
         request.hasIds() ? readKeys(request.getIds()) : null,
         request.hasHighlighter()
             ? KeyValuePairs.toMap(request.getHighlighter().getParamsList())

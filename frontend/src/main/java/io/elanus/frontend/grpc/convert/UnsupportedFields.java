@@ -7,8 +7,6 @@ import io.elanus.base.error.DbException;
 import io.elanus.role.proxy.validation.UnsupportedFeature;
 import io.elanus.wire.proto.milvus.DeleteRequest;
 import io.elanus.wire.proto.milvus.GetCompactionPlansRequest;
-import io.elanus.wire.proto.milvus.HybridSearchRequest;
-import io.elanus.wire.proto.milvus.SearchRequest;
 import io.elanus.wire.proto.milvus.SubSearchRequest;
 import io.elanus.wire.proto.milvus.UpsertRequest;
 import io.elanus.wire.proto.schema.CollectionSchema;
@@ -32,12 +30,8 @@ public final class UnsupportedFields {
           List.of(new NewerField(3, "path", UnsupportedFeature.PATH_UPDATE)),
           DeleteRequest.class,
           List.of(new NewerField(9, "namespace", UnsupportedFeature.NAMESPACES)),
-          SearchRequest.class,
-          List.of(functionChains(24)),
           SubSearchRequest.class,
-          List.of(functionChains(8)),
-          HybridSearchRequest.class,
-          List.of(functionChains(15)),
+          List.of(new NewerField(8, "function_chains", UnsupportedFeature.SUB_SEARCH_CHAINS)),
           GetCompactionPlansRequest.class,
           List.of(
               new NewerField(3, "collection_name", UnsupportedFeature.COMPACTION_HISTORY),
@@ -48,10 +42,6 @@ public final class UnsupportedFields {
               new NewerField(12, "external_spec", UnsupportedFeature.EXTERNAL_COLLECTIONS)));
 
   private UnsupportedFields() {}
-
-  private static NewerField functionChains(int number) {
-    return new NewerField(number, "function_chains", UnsupportedFeature.FUNCTION_CHAINS);
-  }
 
   /// Checks the fields that later Milvus versions added to `message`, but not to nested messages.
   public static void checkNewer(Message message) {

@@ -9,8 +9,10 @@ import io.elanus.base.schema.PropertyKeys;
 import io.elanus.common.ingest.JsonText;
 import io.elanus.common.ingest.RestValues;
 import io.elanus.common.ingest.VectorJson;
+import io.elanus.role.proxy.api.FunctionChain;
 import io.elanus.role.proxy.api.FunctionScore;
 import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.validation.UnsupportedFeature;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -18,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -76,12 +79,9 @@ public final class RestSearchParams {
     }
   }
 
-  /// Reads the member `functionScore`, or returns [FunctionScore#NONE] if it is absent.
+  /// Reads the members `functionScore` and `functionChains`, which may be absent.
   public static FunctionScore readFunctionScore(JsonNode object) {
-    @Nullable ObjectNode score = JsonMembers.getObject(object, "functionScore");
-    if (score == null) {
-      return FunctionScore.NONE;
-    }
+    ObjectNode score = JsonMembers.getObjectOrEmpty(object, "functionScore");
     List<FunctionScore.Function> functions = new ArrayList<>();
     for (ObjectNode function : JsonMembers.getObjects(score, "functions")) {
       functions.add(
@@ -91,7 +91,50 @@ public final class RestSearchParams {
               JsonMembers.getStrings(function, "outputFieldNames"),
               JsonMembers.getProperties(function, "params")));
     }
-    return new FunctionScore(functions, JsonMembers.getProperties(score, "params"));
+    List<FunctionChain> chains = new ArrayList<>();
+    for (ObjectNode chain : JsonMembers.getObjects(object, "functionChains")) {
+      chains.add(
+          new FunctionChain(
+              JsonMembers.requireString(chain, "stage"),
+              JsonMembers.getObjects(chain, "ops").stream()
+                  .map(RestSearchParams::readOp)
+                  .toList()));
+    }
+    return new FunctionScore(functions, JsonMembers.getProperties(score, "params"), chains);
+  }
+
+  private static FunctionChain.Op readOp(ObjectNode op) {
+    ObjectNode expr = JsonMembers.getObject(op, "expr");
+    return new FunctionChain.Op(
+        JsonMembers.requireString(op, "op"),
+        expr == null ? null : readCall(expr),
+        JsonMembers.getStrings(op, "inputs"),
+        JsonMembers.getStrings(op, "outputs"),
+        readChainParams(op));
+  }
+
+  private static FunctionChain.Call readCall(ObjectNode expr) {
+    List<String> columns = new ArrayList<>();
+    List<ObjectNode> arguments = JsonMembers.getObjects(expr, "args");
+    for (ObjectNode argument : arguments) {
+      if (argument.hasNonNull("column") == argument.hasNonNull("literal")) {
+        throw DbException.invalid("exactly one of column or literal is required");
+      }
+      if (argument.hasNonNull("column")) {
+        columns.add(JsonMembers.requireString(argument, "column"));
+      }
+    }
+    return new FunctionChain.Call(
+        JsonMembers.requireString(expr, "name"),
+        columns,
+        columns.size() < arguments.size(),
+        readChainParams(expr));
+  }
+
+  private static Map<String, JsonNode> readChainParams(JsonNode object) {
+    Map<String, JsonNode> params = new TreeMap<>();
+    JsonMembers.getObjectOrEmpty(object, "params").forEachEntry(params::put);
+    return params;
   }
 
   /// Encodes the queries in the vector type of the searched field. Strings remain text for a
@@ -208,6 +251,9 @@ public final class RestSearchParams {
   public static void rejectUnsupportedInSubSearch(JsonNode sub) {
     RestSearchAggregations.rejectInHybridSearch(sub);
     rejectIfSet(sub, List.of("groupingField", "functionScore"));
+    if (!sub.path("functionChains").isEmpty()) {
+      throw UnsupportedFeature.SUB_SEARCH_CHAINS.rejection("functionChains");
+    }
   }
 
   private static void rejectIfSet(JsonNode object, List<String> keys) {

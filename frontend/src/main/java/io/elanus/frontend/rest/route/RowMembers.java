@@ -25,7 +25,7 @@ final class RowMembers {
                       + " timezone groupingField groupByField groupByFields groupSize orderBy"
                       + " orderByFields searchAggregation search searchParams rerank functionScore"
                       + " radius rangeFilter roundDecimal analyzerName highlighter partialUpdate"
-                      + " fieldOps expression filterExpr")
+                      + " fieldOps expression filterExpr functionChains")
                   .split(" "))
           .toList();
 

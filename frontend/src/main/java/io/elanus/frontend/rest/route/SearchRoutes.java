@@ -93,6 +93,7 @@ final class SearchRoutes {
                 "orderByFields",
                 "searchAggregation",
                 "functionScore",
+                "functionChains",
                 "consistencyLevel",
                 "guaranteeTimestamp")
             .handler(explainableRead(clock, this::search)),
@@ -199,7 +200,9 @@ final class SearchRoutes {
     }
     Map<String, String> rank = RestReadOptions.filterParams(call.body());
     FunctionScore functions = RestSearchParams.readFunctionScore(call.body());
-    if (functions.functions().isEmpty()) {
+    // A function overrides `rerank`, whereas the proxy rejects it next to a chain.
+    if (functions.functions().isEmpty()
+        && (functions.chains().isEmpty() || !call.body().path("rerank").isEmpty())) {
       call.requireNode("rerank");
       JsonNode rerank = requireNonNull(JsonMembers.getObject(call.body(), "rerank"));
       rank.put("strategy", JsonMembers.getString(rerank, "strategy", ""));
@@ -298,6 +301,7 @@ final class SearchRoutes {
             "ignoreGrowing",
             "orderByFields",
             "functionScore",
+            "functionChains",
             "consistencyLevel",
             "guaranteeTimestamp")
         .handler(explainableRead(clock, this::hybridSearch));

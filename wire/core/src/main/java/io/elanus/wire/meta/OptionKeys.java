@@ -47,7 +47,11 @@ public final class OptionKeys {
                 IndexMeta.SERVED_BY,
                 PropertyKeys.SEARCH_RECALL);
         case READ ->
-            List.of(PropertyKeys.SEARCH_RECALL, History.AS_OF, ImportStatus.REQUIRE_NO_JOBS);
+            List.of(
+                PropertyKeys.SEARCH_RECALL,
+                PropertyKeys.CANDIDATES,
+                History.AS_OF,
+                ImportStatus.REQUIRE_NO_JOBS);
         case OTHER -> List.of();
       };
     }

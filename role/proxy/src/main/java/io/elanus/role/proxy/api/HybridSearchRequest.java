@@ -10,7 +10,8 @@ import java.util.Map;
 ///   names none
 /// @param searches the sub-searches, each with its own filter and partitions
 /// @param rankParams `limit`, `offset`, `strategy`, `params` and the grouping options
-/// @param functionScore boosts and an optional reranker, which overrides `strategy`
+/// @param functionScore boosts and an optional reranker, which overrides `strategy`, or a function
+///   chain
 public record HybridSearchRequest(
     ReadTarget target,
     List<SearchRequest> searches,

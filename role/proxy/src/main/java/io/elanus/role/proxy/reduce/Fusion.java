@@ -3,12 +3,11 @@ package io.elanus.role.proxy.reduce;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.schema.CollectionSchema;
-import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.schema.Scores;
 import io.elanus.base.work.WorkScope;
-import io.elanus.engine.expr.eval.GroupKey;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,52 +19,55 @@ public final class Fusion {
   /// Estimated heap for an [Entry], its boxed key and its slots in the per-query collections.
   private static final long ENTRY_BYTES = 160;
 
-  private static final long BOXED_SCORE_BYTES = 28;
-
   private Fusion() {}
 
-  /// Defines the contribution of each search to the fused score of a hit.
-  public sealed interface Scorer permits Scorer.Rrf, Scorer.Weighted, Scorer.Model, DecayScorer {
-    /// Returns the field that the scorer reads, or null if it reads none.
-    default @Nullable FieldSchema field() {
-      return null;
+  /// Defines how the scores that the searches give to a hit are fused: each is converted to `scale`
+  /// and weighted, and they are combined by `mode`.
+  ///
+  /// @param weights one per search, or empty for a weight of 1
+  /// @param k the constant of [Scale#RANK]
+  public record Strategy(ScoreMode mode, Scale scale, List<Double> weights, double k) {
+    public Strategy {
+      weights = List.copyOf(weights);
     }
 
-    /// Sums `1 / (k + rank)`, with ranks starting at 1. See Cormack, Clarke and Büttcher,
-    /// "Reciprocal Rank Fusion outperforms Condorcet and individual Rank Learning Methods", SIGIR
-    /// 2009.
-    record Rrf(double k) implements Scorer {}
-
-    /// Sums the scores with one weight per search. If `normalized` is set, scores are first mapped
-    /// to the range 0 to 1. Otherwise only distances are, and only if they are mixed with
-    /// similarities.
-    record Weighted(List<Double> weights, boolean normalized) implements Scorer {
-      public Weighted {
-        weights = List.copyOf(weights);
-      }
+    /// Returns reciprocal rank fusion.
+    public static Strategy rrf(double k, List<Double> weights) {
+      return new Strategy(ScoreMode.SUM, Scale.RANK, weights, k);
     }
 
-    /// Ranks by a model's relevance of `field` to `queries`. The model, which `params` selects,
-    /// must already have replaced the scores of the inputs.
-    record Model(FieldSchema field, List<String> queries, Map<String, String> params)
-        implements Scorer {
-      public Model {
-        queries = List.copyOf(queries);
-        params = Map.copyOf(params);
-      }
+    /// Returns the weighted sum of the scores.
+    public static Strategy weighted(List<Double> weights, boolean normalized) {
+      return new Strategy(
+          ScoreMode.SUM, normalized ? Scale.NORMALIZED : Scale.RAW, weights, /* k= */ 0);
+    }
+
+    /// Returns a combination of the scores without weights.
+    public static Strategy of(ScoreMode mode, Scale scale) {
+      return new Strategy(mode, scale, List.of(), /* k= */ 0);
     }
   }
 
-  /// Selects `limit` hits after skipping `offset`. With `grouping`, both count groups.
-  public record Page(int offset, int limit, @Nullable Grouping grouping) {}
-
-  /// Groups hits by `key`, keeps up to `size` per group, and ranks the groups by their combined
-  /// `score`.
-  public record Grouping(GroupKey key, int size, ScoreMode score) {}
+  /// What a search contributes to the fused score. A normalized score is in the range from 0 to 1,
+  /// in which larger is better.
+  public enum Scale {
+    /// `1 / (k + rank)`, with ranks starting at 1. See Cormack, Clarke and Büttcher, "Reciprocal
+    /// Rank Fusion outperforms Condorcet and individual Rank Learning Methods", SIGIR 2009.
+    RANK,
+    /// The normalized score.
+    NORMALIZED,
+    /// The score, but distances are normalized if they are mixed with similarities.
+    RAW,
+    /// The score, but distances are always normalized.
+    SIMILARITY,
+    /// SIMILARITY if all searches have the same metric, and otherwise NORMALIZED, because BM25
+    /// scores would drown those of vectors.
+    COMPARABLE
+  }
 
   /// The ways to combine several scores into one.
   public enum ScoreMode {
-    /// The best score.
+    /// The largest score of a hit, or the best score of a group.
     MAX,
     SUM,
     AVG
@@ -82,9 +84,21 @@ public final class Fusion {
     }
   }
 
+  /// Ranked hits. `scores` starts with their scores before these are rounded to floats.
+  public record Result(RankedRows hits, double[] scores, boolean largerIsBetter) {
+    /// Returns the hits of one search as they are.
+    public static Result of(Input search) {
+      float[] found = search.hits.scores();
+      WorkScope.reserve((long) Double.BYTES * found.length);
+      double[] scores = new double[found.length];
+      Arrays.setAll(scores, row -> found[row]);
+      return new Result(search.hits, scores, search.metric.isLargerBetter());
+    }
+  }
+
   /// A hit with its accumulated score. `source` is the index of the first search that found it, and
   /// `row` is its offset in that search's hits.
-  static final class Entry {
+  private static final class Entry {
     final int source;
     final int row;
     double score;
@@ -112,34 +126,33 @@ public final class Fusion {
     }
   }
 
-  /// Fuses `searches`, each of which has `nq` queries. The fields of a hit come from the first
-  /// search that found it.
+  /// Fuses `searches`, which have the same number of queries. The fields of a hit come from the
+  /// first search that found it.
   ///
-  /// @return the selected hits of each query, best first, with ties in ascending primary key order
-  public static RankedRows fuse(List<Input> searches, Scorer scorer, int nq, Page page) {
-    boolean mixed = isMixed(searches);
-    RowReferences references = new RowReferences(nq);
-    List<Double> scores = new ArrayList<>();
-    int[] counts = new int[nq];
+  /// @return the best `depth` hits of each query, best first, with ties in ascending primary key
+  ///   order
+  public static Result fuse(List<Input> searches, Strategy strategy, int depth) {
+    Scale scale = scale(searches, strategy.scale);
+    int[] counts = new int[searches.getFirst().hits().counts().length];
+    List<RankedRows> results = searches.stream().map(Input::hits).toList();
+    long hitCount = results.stream().mapToLong(hits -> hits.keys().size()).sum();
+    int capacity = Math.toIntExact(Math.min(hitCount, (long) depth * counts.length));
+    WorkScope.reserve((long) Double.BYTES * capacity);
+    double[] scores = new double[capacity];
+    RowReferences references = new RowReferences(capacity);
     // start[s] is the offset of the current query's first hit in search s.
     int[] start = new int[searches.size()];
-    List<PrimaryKeys> keys = new ArrayList<>();
-    for (Input input : searches) {
-      keys.add(input.hits().keys());
-    }
-    Ranking ranking = new Ranking(keys, resultIsLargerBetter(searches, scorer));
-    List<Column> inputs = new ArrayList<>();
-    if (scorer instanceof DecayScorer decay) {
-      searches.forEach(input -> inputs.add(input.hits().column(decay.field())));
-    }
-    Grouping grouping = page.grouping;
-    FusedGroups groups = grouping == null ? null : new FusedGroups(searches, grouping, ranking);
-    for (int query = 0; query < nq; query++) {
+    Ranking ranking =
+        new Ranking(
+            results.stream().map(RankedRows::keys).toList(),
+            scale != Scale.RAW || searches.getFirst().metric().isLargerBetter());
+    for (int query = 0; query < counts.length; query++) {
       Map<Object, Entry> entries = new LinkedHashMap<>();
       for (int s = 0; s < searches.size(); s++) {
         Input input = searches.get(s);
         int count = input.hits().counts()[query];
         int before = entries.size();
+        double weight = strategy.weights.isEmpty() ? 1 : strategy.weights.get(s);
         WorkScope.reserve(ENTRY_BYTES * count);
         for (int rank = 0; rank < count; rank++) {
           int row = start[s] + rank;
@@ -147,104 +160,66 @@ public final class Fusion {
           Entry entry =
               entries.computeIfAbsent(
                   input.hits().identityAt(row, input.elements()), key -> new Entry(source, row));
-          float score = input.hits().scores()[row];
-          entry.add(contribution(scorer, s, rank, score, input.metric(), mixed));
+          entry.add(
+              scale == Scale.RANK
+                  ? weight / (strategy.k + rank + 1)
+                  : weight * convert(input.hits().scores()[row], input.metric(), scale));
         }
         start[s] += count;
         // Hits that already had an entry needed no new one.
         WorkScope.release(ENTRY_BYTES * (before + count - entries.size()));
       }
       List<Entry> ranked = new ArrayList<>(entries.values());
-      if (scorer instanceof Scorer.Model) {
-        ranked.forEach(entry -> entry.score = entry.combine(ScoreMode.MAX));
-      }
-      if (scorer instanceof DecayScorer decay) {
-        ranked.forEach(entry ->
-            entry.score =
-                entry.combine(decay.mode()) * decay.factor(inputs.get(entry.source), entry.row));
-      }
+      ranked.forEach(entry -> entry.score = entry.combine(strategy.mode));
       ranked.sort(ranking);
-      List<Entry> kept =
-          groups == null ? slice(ranked, page.offset, page.limit) : groups.page(ranked, page);
-      WorkScope.reserve(BOXED_SCORE_BYTES * kept.size());
-      for (Entry entry : kept) {
+      counts[query] = Math.min(depth, ranked.size());
+      for (Entry entry : ranked.subList(0, counts[query])) {
+        scores[references.size()] = entry.score;
         references.add(entry.source, entry.row);
-        scores.add(entry.score);
       }
-      counts[query] = kept.size();
       WorkScope.release(ENTRY_BYTES * entries.size());
     }
-    return result(searches, references, scores, counts);
-  }
-
-  static <T> List<T> slice(List<T> ranked, int offset, int limit) {
-    int to = (int) Math.min(ranked.size(), (long) offset + limit);
-    return ranked.subList(Math.min(offset, to), to);
+    float[] rounded = new float[references.size()];
+    for (int i = 0; i < rounded.length; i++) {
+      rounded[i] = Scores.saturate(scores[i]);
+    }
+    return new Result(
+        RankedRows.gather(results, references, counts, rounded), scores, ranking.largerIsBetter);
   }
 
   /// Orders hits best first, breaking ties by ascending primary key.
-  record Ranking(List<PrimaryKeys> keys, boolean largerIsBetter) implements Comparator<Entry> {
+  private record Ranking(List<PrimaryKeys> keys, boolean largerIsBetter)
+      implements Comparator<Entry> {
     @Override
     public int compare(Entry a, Entry b) {
-      int byScore = compareScores(a.score, b.score);
-      return byScore != 0 ? byScore : compareKeys(a, b);
-    }
-
-    int compareScores(double a, double b) {
-      // Adding zero makes -0.0 equal to 0.0. A decay to zero yields both.
-      int order = Double.compare(a + 0.0, b + 0.0);
+      // Adding zero makes -0.0 equal to 0.0. A weight of zero yields both.
+      int order = Double.compare(a.score + 0.0, b.score + 0.0);
+      if (order == 0) {
+        return PrimaryKeys.compare(keys.get(a.source), a.row, keys.get(b.source), b.row);
+      }
       return largerIsBetter ? -order : order;
     }
-
-    int compareKeys(Entry a, Entry b) {
-      return PrimaryKeys.compare(keys.get(a.source), a.row, keys.get(b.source), b.row);
-    }
   }
 
-  private static RankedRows result(
-      List<Input> searches, RowReferences references, List<Double> scores, int[] counts) {
-    float[] values = new float[scores.size()];
-    for (int i = 0; i < values.length; i++) {
-      values[i] = Scores.saturate(scores.get(i));
-    }
-    return RankedRows.gather(
-        searches.stream().map(Input::hits).toList(), references, counts, values);
-  }
-
-  /// Returns whether some searches use a distance and others a similarity.
-  private static boolean isMixed(List<Input> searches) {
-    boolean larger = searches.get(0).metric().isLargerBetter();
-    return searches.stream().anyMatch(s -> s.metric().isLargerBetter() != larger);
-  }
-
-  private static boolean resultIsLargerBetter(List<Input> searches, Scorer scorer) {
-    return switch (scorer) {
-      case Scorer.Rrf rrf -> true;
-      case Scorer.Model model -> true;
-      case DecayScorer decay -> true;
-      case Scorer.Weighted weighted ->
-          weighted.normalized() || isMixed(searches) || searches.get(0).metric().isLargerBetter();
+  /// Returns the scale that suits the metrics of the searches. It is RAW only if they all have the
+  /// same direction, and never COMPARABLE.
+  private static Scale scale(List<Input> searches, Scale requested) {
+    MetricType first = searches.getFirst().metric();
+    return switch (requested) {
+      case RANK, NORMALIZED, SIMILARITY -> requested;
+      case RAW ->
+          searches.stream().allMatch(s -> s.metric().isLargerBetter() == first.isLargerBetter())
+              ? Scale.RAW
+              : Scale.SIMILARITY;
+      case COMPARABLE ->
+          searches.stream().allMatch(s -> s.metric() == first)
+              ? Scale.SIMILARITY
+              : Scale.NORMALIZED;
     };
   }
 
-  /// Returns the part of a hit's fused score that comes from one search. `rank` starts at 0.
-  private static double contribution(
-      Scorer scorer, int search, int rank, float score, MetricType metric, boolean mixed) {
-    return switch (scorer) {
-      case Scorer.Rrf(double k) -> 1 / (k + rank + 1);
-      case Scorer.Model model -> score;
-      case Scorer.Weighted weighted ->
-          weighted.weights().get(search) * adjustScore(score, metric, weighted.normalized(), mixed);
-      case DecayScorer decay ->
-          adjustScore(score, metric, decay.normalized(), /* alignDirection= */ true);
-    };
-  }
-
-  /// Normalizes a score if requested. With `alignDirection`, distances are always normalized, so
-  /// that larger is better.
-  private static double adjustScore(
-      float score, MetricType metric, boolean normalized, boolean alignDirection) {
-    return normalized || (alignDirection && !metric.isLargerBetter())
+  private static double convert(float score, MetricType metric, Scale scale) {
+    return scale == Scale.NORMALIZED || (scale == Scale.SIMILARITY && !metric.isLargerBetter())
         ? normalize(score, metric)
         : score;
   }

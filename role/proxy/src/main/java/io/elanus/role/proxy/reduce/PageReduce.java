@@ -48,8 +48,10 @@ public final class PageReduce {
   ///
   /// @param results the merged hits of each of the [#tiers], or the best hit of each group
   /// @param key identifies the groups, or null if the search has none
+  /// @param isBoosted whether the hits that an earlier tier has missed come first. Boosts apply
+  ///   only to the hits that a search has found, so the missed ones are those that they favor most.
   public static RankedRows cut(
-      List<RankedRows> results, @Nullable GroupKey key, int offset, int limit) {
+      List<RankedRows> results, @Nullable GroupKey key, int offset, int limit, boolean isBoosted) {
     List<Tier> tiers = tiers(offset, limit);
     List<IntFunction<Object>> identities =
         results.stream().map(hits -> identities(hits, key)).toList();
@@ -66,9 +68,11 @@ public final class PageReduce {
         IntFunction<Object> identity = identities.get(tier);
         int from = starts[tier];
         starts[tier] += hits.counts()[query];
+        IntPredicate isRanked = row -> ranked.contains(identity.apply(row));
         int[] rows =
-            extension(
-                hits.scores(), from, starts[tier], row -> ranked.contains(identity.apply(row)));
+            isBoosted
+                ? IntStream.range(from, starts[tier]).filter(isRanked.negate()).toArray()
+                : extension(hits.scores(), from, starts[tier], isRanked);
         int count =
             Math.min(rows.length, Math.min(tiers.get(tier).end, offset + limit) - ranked.size());
         int skipped = Math.clamp(offset - ranked.size(), 0, count);

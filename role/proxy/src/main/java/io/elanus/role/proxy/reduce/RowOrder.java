@@ -61,7 +61,8 @@ public final class RowOrder {
     }
   }
 
-  private static Comparator<Integer> comparator(List<SortKey> sortKeys) {
+  /// Returns the order of rows by their offsets in the columns. It checks for cancellation.
+  public static Comparator<Integer> comparator(List<SortKey> sortKeys) {
     Cancellation cancellation = WorkScope.cancellation();
     return (a, b) -> {
       cancellation.check();

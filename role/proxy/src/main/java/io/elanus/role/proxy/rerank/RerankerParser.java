@@ -7,7 +7,6 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.common.ingest.JsonText;
 import io.elanus.role.proxy.api.FunctionScore;
-import io.elanus.role.proxy.reduce.DecayScorer;
 import io.elanus.role.proxy.reduce.Fusion;
 import io.elanus.role.proxy.validation.RequestParams;
 import java.util.ArrayList;
@@ -19,17 +18,24 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
-/// Parses the reranker of a search, from either `function_score` or the legacy `strategy` of a
-/// hybrid search. Invalid parameters throw PARAMETER_INVALID or PARAMETER_MISSING.
-public final class RerankerParser {
-  private static final double DEFAULT_RRF_K = 60;
+/// Translates a rerank function, or the `strategy` of a hybrid search, to a [Chain]. Invalid
+/// parameters throw PARAMETER_INVALID or PARAMETER_MISSING.
+final class RerankerParser {
+  static final double DEFAULT_RRF_K = 60;
+  static final int MAX_RRF_K = 16_384;
+
+  /// The columns for the input field of a function and for the factor of a decay.
+  private static final String INPUT = "input";
+
+  private static final String FACTOR = "factor";
 
   private RerankerParser() {}
 
-  /// Returns the scorer selected by `strategy`: `rrf`, which is the default, or `weighted`.
+  /// Returns the chain selected by `strategy`: `rrf`, which is the default, or `weighted`.
   ///
   /// @param searches the number of sub-searches, which the number of weights must match
-  public static Fusion.Scorer parseStrategy(Map<String, String> rankParams, int searches) {
+  static Chain parseStrategy(
+      Map<String, String> rankParams, CollectionSchema schema, int searches) {
     String strategy = rankParams.getOrDefault("strategy", "rrf");
     String text = RequestParams.getString(rankParams, "params");
     Map<String, String> members = text.isBlank() ? Map.of() : JsonText.members(text);
@@ -37,19 +43,36 @@ public final class RerankerParser {
       throw DbException.invalid("parse rerank params failed, " + text);
     }
     return switch (strategy) {
-      case "rrf" -> new Fusion.Scorer.Rrf(rrfK(members.get("k")));
-      case "weighted" -> parseWeighted(members, searches);
+      case "rrf" -> chain(schema, Fusion.Strategy.rrf(rrfK(members.get("k")), List.of()));
+      case "weighted" -> chain(schema, parseWeighted(members, searches));
       default -> throw DbException.invalid("unsupported rank type " + strategy);
     };
   }
 
-  /// Returns the scorer of the only reranker in `score`, or null if it has nothing but boosts.
+  private static Chain chain(CollectionSchema schema, Fusion.Strategy merge) {
+    return new Chain(
+        merge,
+        List.of(),
+        Map.of(Chain.ID, Chain.Input.of(schema.primaryKey())),
+        /* isFormula= */ false);
+  }
+
+  private static Chain chain(
+      CollectionSchema schema, Fusion.Strategy merge, FieldSchema input, Chain.Step... steps) {
+    return new Chain(
+        merge,
+        List.of(steps),
+        Map.of(Chain.ID, Chain.Input.of(schema.primaryKey()), INPUT, Chain.Input.of(input)),
+        /* isFormula= */ false);
+  }
+
+  /// Returns the chain of the only reranker in `score`, or null if it has nothing but boosts.
   ///
   /// @param searches the number of sub-searches; 1 for a plain search
-  public static Fusion.@Nullable Scorer parseFunctions(
-      FunctionScore score, CollectionSchema schema, int searches) {
+  static @Nullable Chain parseFunctions(
+      FunctionScore score, CollectionSchema schema, int searches, int nq) {
     rejectFieldScore(score.params());
-    Fusion.Scorer found = null;
+    Chain found = null;
     for (FunctionScore.Function function : score.functions()) {
       if (!function.type().equals("Rerank")) {
         throw DbException.invalid(function.type() + " is not rerank function");
@@ -66,7 +89,7 @@ public final class RerankerParser {
       if (found != null) {
         throw DbException.invalid("currently only supports one rerank");
       }
-      found = parseScorer(function, schema, searches);
+      found = parseReranker(function, schema, searches, nq);
     }
     return found;
   }
@@ -74,7 +97,7 @@ public final class RerankerParser {
   static void rejectFieldScore(Map<String, String> params) {
     if (lowerKeys(params).containsKey("field_score")) {
       throw DbException.invalid(
-          "field_score is not supported; use the decay reranker to rank by the value of a field");
+          "field_score is not supported; use a function chain to rank by the value of a field");
     }
   }
 
@@ -89,21 +112,21 @@ public final class RerankerParser {
     return lower;
   }
 
-  private static Fusion.Scorer parseScorer(
-      FunctionScore.Function function, CollectionSchema schema, int searches) {
+  private static Chain parseReranker(
+      FunctionScore.Function function, CollectionSchema schema, int searches, int nq) {
     Map<String, String> params = lowerKeys(function.params());
     String name = name(function);
     return switch (name) {
       case "rrf" -> {
         checkNoInputs(function, name);
-        yield new Fusion.Scorer.Rrf(rrfK(params.get("k")));
+        yield chain(schema, Fusion.Strategy.rrf(rrfK(params.get("k")), List.of()));
       }
       case "weighted" -> {
         checkNoInputs(function, name);
-        yield parseWeighted(params, searches);
+        yield chain(schema, parseWeighted(params, searches));
       }
-      case "decay" -> parseDecay(decayInput(function, schema), params);
-      case "model" -> parseModel(function, schema, params);
+      case "decay" -> parseDecay(schema, decayInput(function, schema), params);
+      case "model" -> parseModel(function, schema, params, nq);
       case "" -> throw DbException.missing("reranker name not specified");
       default ->
           throw DbException.invalid(
@@ -121,14 +144,17 @@ public final class RerankerParser {
     }
   }
 
-  private static Fusion.Scorer parseModel(
-      FunctionScore.Function function, CollectionSchema schema, Map<String, String> params) {
+  private static Chain parseModel(
+      FunctionScore.Function function,
+      CollectionSchema schema,
+      Map<String, String> params,
+      int nq) {
     FieldSchema field = onlyInput(function, schema, "model");
     if (!field.type().isString()) {
       throw DbException.invalid(
           "model input field " + field.name() + " must be VarChar, got " + field.type().wireName());
     }
-    checkNotNullable(field);
+
     String json = params.get("queries");
     if (json == null) {
       throw DbException.invalid("rerank function missing required param: queries");
@@ -144,13 +170,18 @@ public final class RerankerParser {
     if (queries.isEmpty()) {
       throw DbException.missing("rerank queries must not be empty");
     }
-    return new Fusion.Scorer.Model(field, queries, params);
-  }
-
-  private static void checkNotNullable(FieldSchema field) {
-    if (field.isNullable()) {
-      throw DbException.invalid("function input field cannot be nullable: field " + field.name());
+    if (queries.size() != nq) {
+      throw DbException.invalid(
+          "nq must equal to queries size, but got nq [%d], queries size [%d], queries: [%s]"
+              .formatted(nq, queries.size(), queries));
     }
+    // The model replaces the scores, so the fusion only decides which hits are candidates.
+    return chain(
+        schema,
+        Fusion.Strategy.rrf(DEFAULT_RRF_K, List.of()),
+        field,
+        new Chain.Model(Chain.SCORE, INPUT, queries, params),
+        Chain.Sort.BY_SCORE);
   }
 
   private static FieldSchema onlyInput(
@@ -171,7 +202,7 @@ public final class RerankerParser {
   private static FieldSchema decayInput(FunctionScore.Function function, CollectionSchema schema) {
     FieldSchema field = onlyInput(function, schema, "decay");
     String name = field.name();
-    checkNotNullable(field);
+
     DataType type = field.type();
     if (type.isIntegerBacked() || type.isFloating()) {
       return field;
@@ -183,41 +214,41 @@ public final class RerankerParser {
         "decay input field " + name + " must be numeric, got " + type.wireName());
   }
 
-  private static DecayScorer parseDecay(FieldSchema field, Map<String, String> params) {
+  /// Multiplies the scores by the decay of a field, which is 0 for a null.
+  private static Chain parseDecay(
+      CollectionSchema schema, FieldSchema field, Map<String, String> params) {
     double origin = required(params, "origin");
     double scale = required(params, "scale");
     double offset = number(params, "offset", 0);
     double decay = number(params, "decay", 0.5);
-    if (!(scale > 0)) {
-      throw DbException.invalid("decay: scale must be > 0, got " + params.get("scale"));
-    }
-    if (!(offset >= 0)) {
-      throw DbException.invalid("decay: offset must be >= 0, got " + params.get("offset"));
-    }
-    if (!(decay > 0 && decay < 1)) {
-      throw DbException.invalid("decay: decay must be 0 < decay < 1, got " + params.get("decay"));
-    }
+    ScoreFunction.Decay.check(scale, offset, decay, params::get);
     String function = params.get("function");
     if (function == null) {
       throw DbException.missing("decay function not specified");
     }
-    DecayScorer.Curve curve =
-        switch (function.toLowerCase(Locale.ROOT)) {
-          case "gauss" -> DecayScorer.Curve.GAUSS;
-          case "exp" -> DecayScorer.Curve.EXP;
-          case "linear" -> DecayScorer.Curve.LINEAR;
-          default ->
-              throw DbException.invalid(
-                  "decay: invalid function \""
-                      + function
-                      + "\", must be one of [gauss, exp, linear]");
-        };
-    return new DecayScorer(
+    var factor = new ScoreFunction.Decay(curve(function), origin, scale, offset, decay);
+    var product =
+        new ScoreFunction.Combine(
+            ScoreFunction.Combine.Mode.MULTIPLY,
+            List.of(),
+            ScoreFunction.Combine.NullPolicy.AS_ZERO);
+    Fusion.Scale unnormalized =
+        params.containsKey("norm_score") ? Fusion.Scale.SIMILARITY : Fusion.Scale.COMPARABLE;
+    Fusion.Scale scores =
+        flag(params, "norm_score", /* defaultValue= */ false)
+            ? Fusion.Scale.NORMALIZED
+            : unnormalized;
+    return chain(
+        schema,
+        Fusion.Strategy.of(mode(params.getOrDefault("score_mode", "max")), scores),
         field,
-        curve,
-        new DecayScorer.Shape(origin, scale, offset, decay),
-        flag(params, "norm_score", /* defaultValue= */ false),
-        mode(params.getOrDefault("score_mode", "max")));
+        new Chain.Compute(FACTOR, factor, List.of(INPUT)),
+        new Chain.Compute(Chain.SCORE, product, List.of(Chain.SCORE, FACTOR)),
+        Chain.Sort.BY_SCORE);
+  }
+
+  static ScoreFunction.Decay.Curve curve(String name) {
+    return ChainParams.choice("decay: invalid function", name, ScoreFunction.Decay.Curve.class);
   }
 
   private static Fusion.ScoreMode mode(String name) {
@@ -265,7 +296,7 @@ public final class RerankerParser {
     }
     try {
       double k = Double.parseDouble(JsonText.unquote(json));
-      if (k > 0 && k < 16384) {
+      if (k > 0 && k < MAX_RRF_K) {
         return k;
       }
     } catch (NumberFormatException e) {
@@ -276,7 +307,7 @@ public final class RerankerParser {
     throw DbException.invalid("The rank params k should be in range (0, 16384)");
   }
 
-  private static Fusion.Scorer parseWeighted(Map<String, String> members, int searches) {
+  private static Fusion.Strategy parseWeighted(Map<String, String> members, int searches) {
     String json = members.get("weights");
     if (json == null) {
       throw DbException.invalid("weights not found");
@@ -297,8 +328,7 @@ public final class RerankerParser {
     }
     // A search that lacks a row adds 0, which is the worst score only after normalization. As a raw
     // distance, it is the best.
-    return new Fusion.Scorer.Weighted(
-        weights, flag(members, "norm_score", /* defaultValue= */ true));
+    return Fusion.Strategy.weighted(weights, flag(members, "norm_score", /* defaultValue= */ true));
   }
 
   private static JsonNode parseArray(String json, String message) {

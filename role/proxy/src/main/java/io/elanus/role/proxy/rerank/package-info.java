@@ -1,8 +1,8 @@
-/// Parses the scoring functions of a search and calls reranking models.
+/// Reranks the hits of a search.
 ///
-/// [RerankerParser] produces the scorer that `Fusion` applies after the shards are merged, and
-/// [ModelReranker] supplies the scores of a model. [BoostParser] produces boosts, which QueryNodes
-/// apply. A search has at most one reranker and any number of boosts.
+/// Every reranker is a [Chain] of steps, which [ChainRunner] applies after the shards are merged.
+/// [ChainParser] builds one from a function chain, and [RerankerParser] from a rerank function or
+/// the strategy of a hybrid search. [BoostParser] produces boosts, which QueryNodes apply instead.
 @NullMarked
 package io.elanus.role.proxy.rerank;
 

@@ -5,6 +5,7 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.role.proxy.api.BucketRequest;
 import io.elanus.role.proxy.api.SearchRequest;
 import io.elanus.role.proxy.plan.OutputPlan;
@@ -77,8 +78,12 @@ record BucketPlan(List<BucketTree.Level> levels, GroupPlan grouping, int groups)
     if (request.keys() != null) {
       throw DbException.invalid("ids and search_aggregation cannot be used simultaneously");
     }
-    if (!request.functionScore().functions().isEmpty()) {
+    if (!request.functionScore().isEmpty()) {
       throw DbException.invalid("rerank functions are not supported with search_aggregation");
+    }
+    if (!Ranking.candidatesIn(request.params()).isEmpty()) {
+      throw DbException.invalid(
+          PropertyKeys.CANDIDATES + " is not supported with search_aggregation");
     }
     if (RequestParams.getBoolean(request.params(), "iterator")) {
       throw DbException.invalid("search iterator is not supported with search_aggregation");

@@ -27,8 +27,9 @@ import io.elanus.role.proxy.reduce.Fusion;
 import io.elanus.role.proxy.reduce.RankedRows;
 import io.elanus.role.proxy.reduce.SearchReduce;
 import io.elanus.role.proxy.rerank.BoostParser;
-import io.elanus.role.proxy.rerank.ModelReranker;
-import io.elanus.role.proxy.rerank.RerankerParser;
+import io.elanus.role.proxy.rerank.Chain;
+import io.elanus.role.proxy.rerank.ChainParser;
+import io.elanus.role.proxy.rerank.ChainRunner;
 import io.elanus.role.proxy.validation.RequestParams;
 import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
 import io.elanus.wire.meta.RowPolicy;
@@ -39,8 +40,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -59,7 +62,7 @@ public final class HybridSearchTask {
   private final ShardReader shardReader;
   private final ReadStepRunner steps;
   private final SearchExecutor executor;
-  private final ModelReranker modelReranker;
+  private final ChainRunner chains;
   private final SearchPlanner planner;
   private final RecallSampler sampler;
 
@@ -70,31 +73,34 @@ public final class HybridSearchTask {
     this.shardReader = shardReader;
     this.steps = shardReader.steps();
     this.executor = new SearchExecutor(shardReader);
-    this.modelReranker = new ModelReranker(deps.models().reranker(), steps);
+    this.chains = new ChainRunner(deps.models().reranker(), steps);
     this.planner = planner;
   }
 
-  /// The validated rank parameters. `roundDigits` is -1 for no rounding, `groupScore` combines the
-  /// scores within a group, and `order` sorts the fused hits by fields.
+  /// The validated rank parameters.
+  ///
+  /// @param window the requested page
+  /// @param candidates the value of `elanus.candidates`, or 0
+  /// @param roundDigits -1 for no rounding
   private record RerankPlan(
-      int limit,
-      int offset,
+      Ranking.Range window,
+      int candidates,
       int roundDigits,
-      Fusion.Scorer scorer,
       @Nullable GroupPlan grouping,
-      Fusion.ScoreMode groupScore,
-      @Nullable SearchOrder order) {
-    RankedRows fuse(List<Fusion.Input> inputs, int nq) {
-      Fusion.Grouping grouped =
-          grouping == null
-              ? null
-              : new Fusion.Grouping(grouping.key(), grouping.size(), groupScore);
-      if (order == null) {
-        return Fusion.fuse(inputs, scorer, nq, new Fusion.Page(offset, limit, grouped));
+      Ranking ranking) {
+    Chain chain() {
+      return Objects.requireNonNull(ranking.chain());
+    }
+
+    /// Returns the number of fused hits per query that enter the steps of the chain.
+    int fusedDepth() {
+      if (grouping != null) {
+        return Integer.MAX_VALUE; // The best groups can have hits anywhere.
       }
-      // The offset applies after sorting, so the fusion must keep the skipped hits.
-      Fusion.Page whole = new Fusion.Page(/* offset= */ 0, offset + limit, grouped);
-      return order.page(Fusion.fuse(inputs, scorer, nq, whole), grouping, offset, limit);
+      if (candidates > 0) {
+        return candidates;
+      }
+      return chain().onlyMerges() ? window.end() : Integer.MAX_VALUE;
     }
   }
 
@@ -192,17 +198,17 @@ public final class HybridSearchTask {
     /// Returns the final hits. [Requery] decides whether the output fields are read with all
     /// candidates, or afterwards for the final hits only.
     private CompletableFuture<Fused> read(ReadRequest.Guarantee guarantee) {
-      List<FieldId> ranking = SearchTask.rankingFields(rerank.scorer(), rerank.order());
+
       long perShard =
           searches.stream().mapToLong(plan -> plan.maxHits(plan.window().depth())).sum();
       var counts =
           new Requery.Counts(
               perShard * collection.meta().vchannels().size(),
-              searches.getFirst().maxHits(rerank.limit()));
+              searches.getFirst().maxHits(rerank.window().limit()));
       List<FieldId> wanted = outputs.fieldIds();
       highlights.addFields(wanted);
       var requery = new Requery(shardReader, context, collection, partitions(searches), guarantee);
-      Requery.Fields fields = requery.divide(counts, ranking, wanted);
+      Requery.Fields fields = requery.divide(counts, rerank.ranking().fields(), wanted);
       return searchAll(fields.first(), guarantee)
           .thenCompose(result -> requery.complete(result, fields))
           .thenCompose(complete ->
@@ -230,16 +236,27 @@ public final class HybridSearchTask {
     }
 
     private CompletableFuture<Fused> rank(List<ReducedHits> all) {
-      List<RankedRows> inputs = all.stream().map(ReducedHits::hits).toList();
-      return modelReranker
-          .rescore(context, collection, rerank.scorer(), all)
-          .thenCompose(scored -> steps.rank(context, collection, inputs, () -> fuse(scored)));
+      var stats =
+          new SearchResponse.Stats(
+              all.stream().mapToLong(result -> result.stats().searchedRows()).sum(),
+              ReadResponse.Wait.longest(
+                  all.stream().map(result -> result.stats().longestWait()).toList()));
+      Ranking ranking = rerank.ranking();
+      // As in Milvus, a chain with a limit of its own selects the page.
+      return steps
+          .rank(
+              context, collection, all.stream().map(ReducedHits::hits).toList(), () -> inputs(all))
+          .thenCompose(inputs ->
+              chains.run(context, collection, rerank.chain(), inputs, rerank.fusedDepth()))
+          .thenCompose(hits ->
+              rerank.chain().hasLimit()
+                  ? CompletableFuture.completedFuture(hits)
+                  : ranking.page(steps, context, collection, hits, ranking.candidates()))
+          .thenApply(hits -> new Fused(hits, stats));
     }
 
-    private Fused fuse(List<ReducedHits> merged) {
+    private List<Fusion.Input> inputs(List<ReducedHits> merged) {
       List<Fusion.Input> inputs = new ArrayList<>();
-      List<ReadResponse.Wait> waits = new ArrayList<>();
-      long rows = 0;
       boolean elementLevel = isElementLevel(collection, searches);
       for (int i = 0; i < merged.size(); i++) {
         ReducedHits result = merged.get(i);
@@ -247,12 +264,8 @@ public final class HybridSearchTask {
         RankedRows hits =
             areElements && !elementLevel ? result.hits().distinctByKey() : result.hits();
         inputs.add(Fusion.Input.of(hits, result.metric(), elementLevel));
-        rows += result.stats().searchedRows();
-        waits.add(result.stats().longestWait());
       }
-      return new Fused(
-          rerank.fuse(inputs, searches.get(0).nq()),
-          new SearchResponse.Stats(rows, ReadResponse.Wait.longest(waits)));
+      return inputs;
     }
 
     private CompletableFuture<SearchResponse> respond(Fused fused) {
@@ -311,7 +324,7 @@ public final class HybridSearchTask {
               .plan(
                   collection,
                   inherit(subSearch, request),
-                  (long) rerank.limit() + rerank.offset(),
+                  rerank.candidates() > 0 ? rerank.candidates() : rerank.window().end(),
                   rerank.grouping())
               .rejectingRecall();
       if (plan.iterator() != null) {
@@ -321,7 +334,8 @@ public final class HybridSearchTask {
         throw DbException.invalid(
             "sub search requests should have the same nq", searches.get(0).nq(), plan.nq());
       }
-      searches.add(plan);
+      searches.add(
+          rerank.candidates() > plan.window().topK() ? plan.forTier(rerank.candidates()) : plan);
     }
     return searches;
   }
@@ -399,26 +413,39 @@ public final class HybridSearchTask {
     long from = offset == null ? 0 : offset;
     long size = limit == null ? 0 : limit;
     deps.config().limits(collection).checkWindow(from, size);
-    Fusion.Scorer scorer =
-        RerankerParser.parseFunctions(request.functionScore(), collection.schema(), count);
+    var window = new Ranking.Range((int) from, (int) size);
+    Chain chain = ChainParser.forHybridSearch(request, collection.schema());
+    int roundDigits = SearchPlanner.roundDigits(params);
+    GroupPlan grouping =
+        GroupPlan.parse(params, collection.schema(), deps.config().requests().maxGroupSize());
+    String order = sharedOption(request, ORDER_BY, each -> RequestParams.getString(each, ORDER_BY));
+    int candidates =
+        Ranking.parseCandidates(
+            sharedOption(request, PropertyKeys.CANDIDATES, Ranking::candidatesIn),
+            deps.config().limits(collection));
     return new RerankPlan(
-        (int) size,
-        (int) from,
-        SearchPlanner.roundDigits(params),
-        scorer == null ? RerankerParser.parseStrategy(params, count) : scorer,
-        GroupPlan.parse(params, collection.schema(), deps.config().requests().maxGroupSize()),
-        groupScore(params),
-        SearchOrder.parse(Map.of(ORDER_BY, sharedOption(request, ORDER_BY)), collection.schema()));
+        window,
+        candidates,
+        roundDigits,
+        grouping,
+        Ranking.of(
+            chain,
+            SearchOrder.parse(Map.of(ORDER_BY, order), collection.schema()),
+            grouping,
+            groupScore(params),
+            window,
+            candidates));
   }
 
   /// Returns an option of the whole search, or an empty string. Sub-searches may set it too,
   /// because pymilvus sends the arguments of `hybrid_search` only there.
-  private static String sharedOption(HybridSearchRequest request, String key) {
+  private static String sharedOption(
+      HybridSearchRequest request, String key, Function<Map<String, String>, String> reader) {
     List<String> values =
         Stream.concat(
                 Stream.of(request.rankParams()),
                 request.searches().stream().map(SearchRequest::params))
-            .map(params -> RequestParams.getString(params, key))
+            .map(reader)
             .filter(value -> !value.isEmpty())
             .distinct()
             .toList();

@@ -65,7 +65,13 @@ final class PageSearcher {
     GroupPlan grouping = plan.grouping();
     GroupKey key = grouping == null ? null : grouping.key();
     List<RankedRows> results = tiers.stream().map(tier -> tier.merged.hits()).toList();
-    RankedRows hits = PageReduce.cut(results, key, plan.window().offset(), plan.window().topK());
+    RankedRows hits =
+        PageReduce.cut(
+            results,
+            key,
+            plan.window().offset(),
+            plan.window().topK(),
+            plan.options().boosting() != null);
     ReducedHits merged = tiers.getLast().merged.withRows(hits);
     for (Page earlier : tiers.subList(0, tiers.size() - 1)) {
       merged = merged.plusWork(earlier.merged.stats().work());

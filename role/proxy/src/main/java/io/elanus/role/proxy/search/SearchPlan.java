@@ -81,20 +81,17 @@ record SearchPlan(
         field, queries, filter, window, options.withBoosting(boosting), iterator, grouping);
   }
 
-  /// Returns a copy that keeps the skipped hits and does not round, because both must follow
-  /// reranking.
-  SearchPlan forReranking() {
+  /// Returns a copy that keeps the skipped hits and does not round.
+  SearchPlan withSkippedHits() {
     Window whole = new Window(window.depth(), /* offset= */ 0, /* roundDigits= */ -1);
     return new SearchPlan(field, queries, filter, whole, options, iterator, grouping);
   }
 
   /// Returns whether the page is cut from several [tiers][PageReduce]. One search suffices for
-  /// sparse vectors, whose ranking is exact. Boosts reorder the hits, so a deeper search does not
-  /// continue a shallower one.
+  /// sparse vectors, whose ranking is exact unless boosts reorder the hits of each segment.
   boolean hasTiers() {
     return window.offset > 0
-        && field.type() != DataType.SPARSE_FLOAT_VECTOR
-        && options.boosting == null;
+        && (field.type() != DataType.SPARSE_FLOAT_VECTOR || options.boosting != null);
   }
 
   /// Returns a copy for the best `depth` hits or groups.
@@ -129,7 +126,7 @@ record SearchPlan(
   SearchPlan forSampling() {
     Options unboosted = options.withBoosting(null);
     return new SearchPlan(field, queries, filter.textOnly(), window, unboosted, iterator, grouping)
-        .forReranking();
+        .withSkippedHits();
   }
 
   /// Returns whether the hits are the nearest rows, and an exact search can find the true ones.
@@ -146,7 +143,7 @@ record SearchPlan(
   SearchPlan forExactSlice(int index, int count) {
     Map<String, String> params = new TreeMap<>(options.params);
     params.remove("drop_ratio_search");
-    return forReranking().with(params, options.internal.asExhaustive().withSlice(index, count));
+    return withSkippedHits().with(params, options.internal.asExhaustive().withSlice(index, count));
   }
 
   /// Like [#forExactSlice] for all rows, but scans any clustered codes instead of the vectors. That
@@ -155,7 +152,7 @@ record SearchPlan(
     Map<String, String> params = new TreeMap<>(options.params);
     params.remove("ef");
     params.put(PropertyKeys.SEARCH_RECALL, "1.0");
-    return forReranking()
+    return withSkippedHits()
         .with(params, InternalOptions.DEFAULT.withSlice(/* index= */ 0, /* count= */ 1));
   }
 

@@ -150,6 +150,7 @@ public final class SearchPlanner {
     Map<String, String> searchParams =
         new TreeMap<>(paramsCache.parse(RequestParams.getString(params, "params")));
     UnsupportedOptionValidator.checkSearch(searchParams);
+    searchParams.remove(PropertyKeys.CANDIDATES);
     searchParams.remove(History.AS_OF);
     searchParams.remove(AsOf.TRAVEL_TIMESTAMP);
     if (!UnsupportedOptionValidator.asksForRecall(searchParams)) {

@@ -7,6 +7,7 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.SearchRequest;
@@ -26,14 +27,14 @@ import io.elanus.role.proxy.reduce.Fusion;
 import io.elanus.role.proxy.reduce.RankedRows;
 import io.elanus.role.proxy.reduce.SearchReduce;
 import io.elanus.role.proxy.rerank.BoostParser;
-import io.elanus.role.proxy.rerank.ModelReranker;
-import io.elanus.role.proxy.rerank.RerankerParser;
+import io.elanus.role.proxy.rerank.Chain;
+import io.elanus.role.proxy.rerank.ChainParser;
+import io.elanus.role.proxy.rerank.ChainRunner;
 import io.elanus.role.proxy.validation.RequestParams;
 import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
 import io.elanus.wire.meta.RowPolicy;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadRequest;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -52,7 +53,7 @@ public final class SearchTask {
   private final SearchExecutor executor;
   private final BucketSearchExecutor bucketExecutor;
   private final SearchByPrimaryKey byPrimaryKey;
-  private final ModelReranker modelReranker;
+  private final ChainRunner chains;
   private final RecallSampler sampler;
 
   public SearchTask(
@@ -65,7 +66,7 @@ public final class SearchTask {
     this.byPrimaryKey = new SearchByPrimaryKey(deps, shardReader);
     this.executor = new SearchExecutor(shardReader);
     this.bucketExecutor = new BucketSearchExecutor(executor, steps, sampler);
-    this.modelReranker = new ModelReranker(deps.models().reranker(), steps);
+    this.chains = new ChainRunner(deps.models().reranker(), steps);
   }
 
   /// Makes one attempt at [io.elanus.role.proxy.api.DataApi#search].
@@ -172,9 +173,10 @@ public final class SearchTask {
     private final SearchRequest request;
     private final OutputPlan outputs;
     private final HighlightPlan highlights;
+    private final Ranking ranking;
+
+    /// The search for the candidates of the ranking.
     private final SearchPlan plan;
-    private final Fusion.@Nullable Scorer scorer;
-    private final @Nullable SearchOrder order;
 
     PlannedSearch(
         CallContext context,
@@ -187,22 +189,13 @@ public final class SearchTask {
       this.request = request;
       this.outputs = outputs;
       this.highlights = highlights;
-      this.plan = sampler.withEffort(context, collection, planner.plan(collection, request));
-      this.scorer =
-          RerankerParser.parseFunctions(
-              request.functionScore(), collection.schema(), /* searches= */ 1);
-      if (scorer != null && plan.options().iterating()) {
-        throw DbException.invalid("rerank functions are not supported in a search iterator");
-      }
-      this.order = SearchOrder.parse(request.params(), collection.schema());
-      GroupPlan grouping = plan.grouping();
-      if (order != null && grouping != null && !grouping.key().others().isEmpty()) {
-        throw DbException.invalid(
-            "order_by_fields is not supported with multi-field group_by_fields");
-      }
-      if (order != null && plan.options().iterating()) {
-        throw DbException.invalid("order_by is not supported when using search iterator");
-      }
+      SearchPlan planned = planner.plan(collection, request);
+      this.ranking = planRanking(collection, request, planned);
+      this.plan =
+          sampler.withEffort(
+              context,
+              collection,
+              ranking.isOfPage() ? planned : planned.forTier(ranking.candidates().limit()));
     }
 
     CompletableFuture<SearchResponse> execute() {
@@ -227,10 +220,10 @@ public final class SearchTask {
       var counts =
           new Requery.Counts(
               plan.maxHits(plan.searchedDepth()) * collection.meta().vchannels().size(),
-              plan.maxHits(plan.window().topK()));
+              plan.maxHits(Math.min(plan.window().topK(), ranking.page().limit())));
       var requery =
           new Requery(shardReader, context, collection, plan.options().partitions(), guarantee);
-      Requery.Fields fields = requery.divide(counts, rankingFields(scorer, order), wanted);
+      Requery.Fields fields = requery.divide(counts, ranking.fields(), wanted);
       return searchShards(fields.first(), guarantee)
           .thenCompose(result -> requery.complete(result, fields))
           .thenCompose(complete ->
@@ -239,30 +232,23 @@ public final class SearchTask {
                   .orElseGet(() -> searchShards(fields.all(), guarantee)));
     }
 
-    private boolean isReordered() {
-      return scorer != null || order != null;
-    }
-
     private CompletableFuture<ReducedHits> searchShards(
         List<FieldId> fields, ReadRequest.Guarantee guarantee) {
-      if (!isReordered()) {
-        return executor.searchPage(context, collection, plan, fields, guarantee);
-      }
-      return executor
-          .search(context, collection, plan.forReranking(), fields, guarantee)
-          .thenCompose(this::rank);
+      CompletableFuture<ReducedHits> found =
+          executor.searchPage(context, collection, plan, fields, guarantee);
+      return ranking.isIdentity() ? found : found.thenCompose(this::rank);
     }
 
-    private CompletableFuture<ReducedHits> rank(ReducedHits all) {
-      List<RankedRows> inputs = List.of(all.hits());
-      return modelReranker
-          .rescore(context, collection, scorer, List.of(all))
-          .thenCompose(scored ->
-              steps.rank(
-                  context,
-                  collection,
-                  inputs,
-                  () -> rerankAndOrder(plan, scorer, order, scored.getFirst())));
+    private CompletableFuture<ReducedHits> rank(ReducedHits found) {
+      Chain chain = ranking.chain();
+      var input = Fusion.Input.of(found.hits(), found.metric(), plan.isElementLevel());
+      CompletableFuture<RankedRows> reranked =
+          chain == null
+              ? CompletableFuture.completedFuture(found.hits())
+              : chains.run(context, collection, chain, List.of(input), Integer.MAX_VALUE);
+      return reranked
+          .thenCompose(hits -> ranking.page(steps, context, collection, hits, Ranking.Range.ALL))
+          .thenApply(found::withRows);
     }
 
     /// Informs the sampler, and adds the recall of each query if the search asks for it. Recall is
@@ -278,8 +264,8 @@ public final class SearchTask {
       // Each shard has read at its own timestamp.
       var snapshot = new ReadRequest.Guarantee(result.readTs(), result.readTs());
       CompletableFuture<ReducedHits> nearest =
-          isReordered() || plan.window().offset() > 0 || collection.meta().shards() > 1
-              ? executor.search(context, collection, plan.forReranking(), List.of(), snapshot)
+          !ranking.isIdentity() || plan.window().offset() > 0 || collection.meta().shards() > 1
+              ? executor.search(context, collection, plan.withSkippedHits(), List.of(), snapshot)
               : CompletableFuture.completedFuture(result);
       return nearest
           .thenCompose(found -> compareWithExact(found, snapshot))
@@ -348,47 +334,29 @@ public final class SearchTask {
     }
   }
 
-  /// Applies the reranker and the sort order, then the plan's offset and limit.
-  private static ReducedHits rerankAndOrder(
-      SearchPlan plan,
-      Fusion.@Nullable Scorer scorer,
-      @Nullable SearchOrder order,
-      ReducedHits merged) {
-    if (order == null) {
-      return scorer == null ? merged : rerank(plan, scorer, merged);
+  private Ranking planRanking(CachedCollection collection, SearchRequest request, SearchPlan plan) {
+    Chain chain = ChainParser.forSearch(request.functionScore(), collection.schema(), plan.nq());
+    boolean iterating = plan.options().iterating();
+    if (chain != null && iterating) {
+      throw DbException.invalid("rerank functions are not supported in a search iterator");
     }
-    ReducedHits whole = scorer == null ? merged : rerank(plan.forReranking(), scorer, merged);
-    SearchPlan.Window window = plan.window();
-    RankedRows hits = order.page(whole.hits(), plan.grouping(), window.offset(), window.topK());
-    return whole.withRows(hits);
-  }
-
-  /// Returns the fields that reranking and sorting need.
-  static List<FieldId> rankingFields(Fusion.@Nullable Scorer scorer, @Nullable SearchOrder order) {
-    List<FieldId> fields = new ArrayList<>();
-    FieldSchema scored = scorer == null ? null : scorer.field();
-    if (scored != null) {
-      fields.add(scored.id());
-    }
-    if (order != null) {
-      order.addFields(fields);
-    }
-    return fields;
-  }
-
-  private static ReducedHits rerank(SearchPlan plan, Fusion.Scorer scorer, ReducedHits merged) {
+    SearchOrder order = SearchOrder.parse(request.params(), collection.schema());
     GroupPlan grouping = plan.grouping();
-    Fusion.Grouping grouped =
-        grouping == null
-            ? null
-            : new Fusion.Grouping(grouping.key(), grouping.size(), Fusion.ScoreMode.MAX);
-    RankedRows hits =
-        Fusion.fuse(
-            List.of(Fusion.Input.of(merged.hits(), merged.metric(), plan.isElementLevel())),
-            scorer,
-            plan.nq(),
-            new Fusion.Page(plan.window().offset(), plan.window().topK(), grouped));
-    return merged.withRows(hits);
+    if (order != null && grouping != null && !grouping.key().others().isEmpty()) {
+      throw DbException.invalid(
+          "order_by_fields is not supported with multi-field group_by_fields");
+    }
+    if (order != null && iterating) {
+      throw DbException.invalid("order_by is not supported when using search iterator");
+    }
+    int candidates =
+        Ranking.parseCandidates(
+            Ranking.candidatesIn(request.params()), deps.config().limits(collection));
+    if (candidates > 0 && iterating) {
+      throw DbException.invalid(PropertyKeys.CANDIDATES + " is not supported in a search iterator");
+    }
+    var window = new Ranking.Range(plan.window().offset(), plan.window().topK());
+    return Ranking.of(chain, order, grouping, Fusion.ScoreMode.MAX, window, candidates);
   }
 
   /// Returns the group-by values of the hits, one column per field; empty without grouping.

@@ -12,7 +12,8 @@ public enum UnsupportedFeature {
   CONDITIONAL_UPSERT("write conditions are not supported; set elanus.upsert.versionField instead"),
   ENCRYPTION("encryption at rest is not supported; encrypt the volume or the bucket instead"),
   EXTERNAL_COLLECTIONS("external collections are not supported; import the files instead"),
-  FUNCTION_CHAINS("function chains are not supported yet; use a rerank function"),
+  SUB_SEARCH_CHAINS(
+      "function chains of a sub-search, with the stages L0 and L1, are not supported; set an L2 chain on the hybrid search"),
   IDEMPOTENT_WRITES(
       "keys are not derived from the payload; send an idempotency-key, or set elanus.write.idempotentRequestIds"),
   NAMESPACES("namespaces are not supported yet; use a partition key"),

@@ -707,8 +707,8 @@ class ReadTasksTest {
         "model input field n must be VarChar, got Int64");
     assertRejected(
         reranked(function(List.of("n"), "reranker", "decay", "origin", "1", "scale", "1")),
-        invalid,
-        "function input field cannot be nullable: field n");
+        ErrorCode.PARAMETER_MISSING,
+        "decay function not specified");
     assertRejected(
         reranked(function(List.of("id"), "reranker", "decay", "origin", "1")),
         ErrorCode.PARAMETER_MISSING,

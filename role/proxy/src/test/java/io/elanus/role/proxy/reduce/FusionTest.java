@@ -12,19 +12,17 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.work.WorkCounts;
-import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.wire.service.ReadResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// Tests the rerankers and the post-processing of hits.
+/// Tests the fusion and the post-processing of hits.
 class FusionTest {
   private static final FieldSchema FIELD = FieldSchema.of(102, "n", DataType.INT64);
 
@@ -57,6 +55,10 @@ class FusionTest {
         /* elements= */ null);
   }
 
+  private static RankedRows fuse(List<Fusion.Input> searches, Fusion.Strategy strategy) {
+    return Fusion.fuse(searches, strategy, /* depth= */ 10).hits();
+  }
+
   private static long[] keys(long... keys) {
     return keys;
   }
@@ -64,13 +66,11 @@ class FusionTest {
   @Test
   void sumsReciprocalRanks() {
     RankedRows fused =
-        Fusion.fuse(
+        fuse(
             List.of(
                 input(MetricType.L2, keys(1, 2, 3), 0.1f, 0.2f, 0.3f),
                 input(MetricType.IP, keys(3, 1), 9f, 8f)),
-            new Fusion.Scorer.Rrf(60),
-            /* nq= */ 1,
-            new Fusion.Page(/* offset= */ 0, /* limit= */ 10, /* grouping= */ null));
+            Fusion.Strategy.rrf(60, List.of()));
 
     assertThat(fused.keys()).isEqualTo(PrimaryKeys.of(1L, 3L, 2L));
     assertThat(fused.scores()[0]).isCloseTo((float) (1.0 / 61 + 1.0 / 62), within(1e-7f));
@@ -80,18 +80,19 @@ class FusionTest {
   }
 
   @Test
-  void breaksTiesByKeyAndAppliesOffset() {
+  void breaksTiesByKeyAndKeepsTheBest() {
     RankedRows fused =
         Fusion.fuse(
-            List.of(
-                input(MetricType.IP, keys(5, 9), 2f, 1f), input(MetricType.IP, keys(9, 5), 2f, 1f)),
-            new Fusion.Scorer.Rrf(60),
-            /* nq= */ 1,
-            new Fusion.Page(/* offset= */ 1, /* limit= */ 1, /* grouping= */ null));
+                List.of(
+                    input(MetricType.IP, keys(5, 9), 2f, 1f),
+                    input(MetricType.IP, keys(9, 5), 2f, 1f)),
+                Fusion.Strategy.rrf(60, List.of()),
+                /* depth= */ 1)
+            .hits();
 
     assertThat(fused.counts()).containsExactly(1);
-    assertThat(fused.keys()).isEqualTo(PrimaryKeys.of(9L));
-    assertThat(fused.column(FIELD).longAt(0)).isEqualTo(900);
+    assertThat(fused.keys()).isEqualTo(PrimaryKeys.of(5L));
+    assertThat(fused.column(FIELD).longAt(0)).isEqualTo(500);
   }
 
   @Test
@@ -105,19 +106,20 @@ class FusionTest {
 
     assertThat(RowOrder.compareValues(floats.build(), 0, 1)).isZero();
     assertThat(RowOrder.compareValues(doubles.build(), 0, 1)).isZero();
-    assertThat(new Fusion.Ranking(List.of(), /* largerIsBetter= */ true).compareScores(0.0, -0.0))
-        .isZero();
+    // A weight of zero makes the scores 0.0 and -0.0.
+    var searches = List.of(input(MetricType.IP, keys(2, 1), 1f, -1f));
+    assertThat(
+            fuse(searches, Fusion.Strategy.weighted(List.of(0.0), /* normalized= */ false)).keys())
+        .isEqualTo(PrimaryKeys.of(1L, 2L));
   }
 
   @Test
   void weighsRawScoresInTheDirectionOfTheMetric() {
     RankedRows fused =
-        Fusion.fuse(
+        fuse(
             List.of(
                 input(MetricType.L2, keys(1, 2), 1f, 2f), input(MetricType.L2, keys(2, 1), 1f, 4f)),
-            new Fusion.Scorer.Weighted(List.of(0.5, 1.0), /* normalized= */ false),
-            /* nq= */ 1,
-            new Fusion.Page(/* offset= */ 0, /* limit= */ 10, /* grouping= */ null));
+            Fusion.Strategy.weighted(List.of(0.5, 1.0), /* normalized= */ false));
 
     assertThat(fused.keys()).isEqualTo(PrimaryKeys.of(2L, 1L));
     // Key 2 scores 0.5 * 2 + 1, and key 1 scores 0.5 * 1 + 4. With L2, smaller is better.
@@ -127,11 +129,9 @@ class FusionTest {
   @Test
   void normalizesScoresOfMixedMetrics() {
     RankedRows fused =
-        Fusion.fuse(
+        fuse(
             List.of(input(MetricType.COSINE, keys(1), 0.5f), input(MetricType.L2, keys(2), 1f)),
-            new Fusion.Scorer.Weighted(List.of(1.0, 1.0), /* normalized= */ true),
-            /* nq= */ 1,
-            new Fusion.Page(/* offset= */ 0, /* limit= */ 10, /* grouping= */ null));
+            Fusion.Strategy.weighted(List.of(1.0, 1.0), /* normalized= */ true));
 
     assertThat(fused.keys()).isEqualTo(PrimaryKeys.of(1L, 2L));
     assertThat(fused.scores()[0]).isCloseTo(0.75f, within(1e-6f));
@@ -141,28 +141,19 @@ class FusionTest {
 
   @ParameterizedTest
   @EnumSource(MetricType.class)
-  void ranksBestHitFirstWithWeightsAndDecay(MetricType metric) {
+  void ranksBestHitFirstWithWeights(MetricType metric) {
     Fusion.Input search =
         metric.isLargerBetter()
             ? input(metric, keys(3, 1, 2), 0.9f, 0.5f, 0.1f)
             : input(metric, keys(3, 1, 2), 0.1f, 0.5f, 0.9f);
-    // All rows are within the offset, so none of them decays.
-    DecayScorer.Shape shape =
-        new DecayScorer.Shape(/* origin= */ 0, /* scale= */ 1, /* offset= */ 300, /* decay= */ 0.5);
-    Fusion.Page page = new Fusion.Page(/* offset= */ 0, /* limit= */ 10, /* grouping= */ null);
+
     for (MetricType other : MetricType.values()) {
       // The second search scores all rows alike, so the first one decides.
       List<Fusion.Input> searches = List.of(search, input(other, keys(1, 2, 3), 0.5f, 0.5f, 0.5f));
       for (boolean normalized : List.of(false, true)) {
-        for (Fusion.Scorer scorer :
-            List.of(
-                new Fusion.Scorer.Weighted(List.of(0.3, 0.7), normalized),
-                new DecayScorer(
-                    FIELD, DecayScorer.Curve.EXP, shape, normalized, Fusion.ScoreMode.SUM))) {
-          assertThat(Fusion.fuse(searches, scorer, /* nq= */ 1, page).keys())
-              .as("with %s and %s", other, scorer)
-              .isEqualTo(PrimaryKeys.of(3L, 1L, 2L));
-        }
+        assertThat(fuse(searches, Fusion.Strategy.weighted(List.of(0.3, 0.7), normalized)).keys())
+            .as("with %s, normalized: %s", other, normalized)
+            .isEqualTo(PrimaryKeys.of(3L, 1L, 2L));
       }
     }
   }
@@ -171,115 +162,11 @@ class FusionTest {
   @EnumSource(names = {"IP", "MAX_SIM", "MAX_SIM_COSINE", "MAX_SIM_IP"})
   void normalizesUnboundedSimilaritiesToTheUnitRange(MetricType metric) {
     RankedRows fused =
-        Fusion.fuse(
+        fuse(
             List.of(input(metric, keys(1, 2, 3), 1000f, 1f, -1000f)),
-            new Fusion.Scorer.Weighted(List.of(1.0), /* normalized= */ true),
-            /* nq= */ 1,
-            new Fusion.Page(/* offset= */ 0, /* limit= */ 10, /* grouping= */ null));
+            Fusion.Strategy.weighted(List.of(1.0), /* normalized= */ true));
 
     assertThat(fused.scores()).containsExactly(new float[] {1, 0.75f, 0}, within(1e-3f));
-  }
-
-  /// Returns the expected factor for origin 250, scale 200, offset 50 and decay 0.25.
-  private static double decayFactor(DecayScorer.Curve curve, double number) {
-    double distance = Math.max(0, Math.abs(number - 250) - 50);
-    return switch (curve) {
-      case GAUSS -> Math.pow(0.25, distance * distance / (200 * 200));
-      case EXP -> Math.pow(0.25, distance / 200);
-      case LINEAR -> Math.max(0.25, 1 - 0.75 * distance / 200);
-    };
-  }
-
-  @Test
-  void decaysScoresWithDistanceFromOrigin() {
-    List<Fusion.Input> searches =
-        List.of(
-            input(MetricType.IP, keys(1, 2, 3), 9f, 8f, 7f),
-            input(MetricType.IP, keys(2, 7), 6f, 5f));
-    for (DecayScorer.Curve curve : DecayScorer.Curve.values()) {
-      for (Fusion.ScoreMode mode : Fusion.ScoreMode.values()) {
-        DecayScorer decay =
-            new DecayScorer(
-                FIELD,
-                curve,
-                new DecayScorer.Shape(
-                    /* origin= */ 250, /* scale= */ 200, /* offset= */ 50, /* decay= */ 0.25),
-                /* normalized= */ false,
-                mode);
-        // Key 2 is found by both searches, with the scores 8 and 6.
-        double second =
-            switch (mode) {
-              case MAX -> 8;
-              case SUM -> 14;
-              case AVG -> 7;
-            };
-
-        RankedRows fused =
-            Fusion.fuse(
-                searches,
-                decay,
-                /* nq= */ 1,
-                new Fusion.Page(/* offset= */ 0, /* limit= */ 10, /* grouping= */ null));
-
-        Map<Object, Double> expected =
-            Map.of(
-                1L, 9 * decayFactor(curve, 100),
-                2L, second * decayFactor(curve, 200),
-                3L, 7 * decayFactor(curve, 300),
-                7L, 5 * decayFactor(curve, 700));
-        assertThat(fused.keys().size()).isEqualTo(4);
-        for (int i = 0; i < 4; i++) {
-          double score = Objects.requireNonNull(expected.get(fused.keys().keyAt(i)));
-          assertThat((double) fused.scores()[i]).isCloseTo(score, within(1e-5));
-          assertThat(i == 0 || fused.scores()[i] <= fused.scores()[i - 1]).isTrue();
-        }
-      }
-    }
-  }
-
-  /// Fuses hits grouped by key modulo 4. The groups are {1, 5}, {2, 6} and {3}, with the scores
-  /// {10, 1}, {9, 8} and {7}.
-  private static PrimaryKeys groups(Fusion.ScoreMode score, int size, int offset, int limit) {
-    long[] keys = keys(1, 2, 6, 3, 5);
-    ColumnBuilder documents = new ColumnBuilder(DataType.JSON, /* dim= */ 0, keys.length);
-    for (long key : keys) {
-      documents.addString("{\"g\":" + key % 4 + "}");
-    }
-    FieldSchema field = FieldSchema.of(103, "doc", DataType.JSON);
-    ReadResponse.Hits hits =
-        new ReadResponse.Hits(
-            new int[] {keys.length},
-            PrimaryKeys.of(keys),
-            new float[] {10, 9, 8, 7, 1},
-            new ColumnBatch(keys.length, Map.of(field.id(), documents.build())),
-            keys.length,
-            COST);
-    GroupKey key = new GroupKey(field, List.of("g"), DataType.INT64, /* strict= */ false);
-    return Fusion.fuse(
-            List.of(
-                new Fusion.Input(
-                    SearchReduce.merge(
-                        List.of(hits), MetricType.IP, /* nq= */ 1, /* offset= */ 0, keys.length),
-                    MetricType.IP,
-                    /* elements= */ null)),
-            new Fusion.Scorer.Weighted(List.of(1.0), /* normalized= */ false),
-            /* nq= */ 1,
-            new Fusion.Page(offset, limit, new Fusion.Grouping(key, size, score)))
-        .keys();
-  }
-
-  @Test
-  void ranksGroupsByMaxSumOrAverage() {
-    assertThat(groups(Fusion.ScoreMode.MAX, /* size= */ 2, /* offset= */ 0, /* limit= */ 3))
-        .isEqualTo(PrimaryKeys.of(1L, 5L, 2L, 6L, 3L));
-    assertThat(groups(Fusion.ScoreMode.SUM, /* size= */ 2, /* offset= */ 0, /* limit= */ 3))
-        .isEqualTo(PrimaryKeys.of(2L, 6L, 1L, 5L, 3L));
-    assertThat(groups(Fusion.ScoreMode.AVG, /* size= */ 2, /* offset= */ 0, /* limit= */ 3))
-        .isEqualTo(PrimaryKeys.of(2L, 6L, 3L, 1L, 5L));
-    assertThat(groups(Fusion.ScoreMode.SUM, /* size= */ 1, /* offset= */ 0, /* limit= */ 3))
-        .isEqualTo(PrimaryKeys.of(1L, 2L, 3L));
-    assertThat(groups(Fusion.ScoreMode.SUM, /* size= */ 2, /* offset= */ 1, /* limit= */ 1))
-        .isEqualTo(PrimaryKeys.of(1L, 5L));
   }
 
   @Test

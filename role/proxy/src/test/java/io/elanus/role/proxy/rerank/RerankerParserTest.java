@@ -33,7 +33,8 @@ class RerankerParserTest {
         new FunctionScore.Function("Rerank", List.of(inputs.split(" ")), List.of(), params);
     FunctionScore score = new FunctionScore(List.of(function), Map.of());
 
-    assertThatThrownBy(() -> RerankerParser.parseFunctions(score, SCHEMA, /* searches= */ 1))
+    assertThatThrownBy(
+            () -> RerankerParser.parseFunctions(score, SCHEMA, /* searches= */ 1, /* nq= */ 1))
         .hasMessageContaining(message);
   }
 
