@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -109,6 +110,44 @@ class InitialCopyIT {
       assertThat(east.assertAgreesWith(west).rows()).isEqualTo(3);
       assertThat(west.keys("types")).containsExactly(3L, 7L, 8L);
       assertThat(west.query("types", "")).isEqualTo(east.query("types", ""));
+    }
+  }
+
+  @Test
+  void enforcesCopiedAndReplicatedRowPolicies() {
+    try (Site east = Site.inMemory("east");
+        Site west = Site.inMemory("west")) {
+      BiConsumer<String, String> change =
+          (route, members) -> east.rest().postOk(route, "{'collectionName':'a'," + members + "}");
+      String query =
+          "{'collectionName':'a','outputFields':['id'],'consistencyLevel':'Strong','rlsPrincipal':'ann'}";
+      east.create("a", 2);
+      east.insert("a", 1, 2, 3);
+      change.accept("collections/alter_properties", "'properties':{'rls.enabled':'true'}");
+      change.accept(
+          "row_policies/create",
+          "'policyName':'p','actions':['query'],'usingExpr':\"id in $current_principal_tags['keys']\"");
+      change.accept("principals/set_tags", "'principalName':'ann','tags':{'keys':[1]}");
+
+      east.add(west);
+
+      east.assertAgreesWith(west);
+      west.rest().awaitLoaded("a");
+      assertThat(west.rest().postOk("entities/query", query).toString())
+          .contains("1")
+          .doesNotContain("2", "3");
+      assertThat(west.rest().post("entities/query", "{'collectionName':'a'}").toString())
+          .contains("needs rls_principal");
+
+      change.accept(
+          "row_policies/create",
+          "'policyName':'q','policyType':'restrictive','actions':['query'],'usingExpr':'not (id == 3)'");
+      change.accept("principals/set_tags", "'principalName':'ann','tags':{'keys':[2,3]}");
+
+      east.assertAgreesWith(west);
+      assertThat(west.rest().postOk("entities/query", query).toString())
+          .contains("2")
+          .doesNotContain("1", "3");
     }
   }
 
