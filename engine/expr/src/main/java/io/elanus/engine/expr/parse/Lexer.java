@@ -147,12 +147,26 @@ final class Lexer {
       emit(TokenKind.IS_NULL, position + "is null".length());
     } else {
       TokenKind keyword = KEYWORDS.get(word);
-      if (keyword != null) {
+      if (keyword != null && !isName(keyword, end)) {
         emit(keyword, end);
       } else {
         nameOrPath(end, TokenKind.IDENTIFIER);
       }
     }
+  }
+
+  /// Returns whether a keyword that ends at `end` lacks what must follow it, and so names a field.
+  private boolean isName(TokenKind keyword, int end) {
+    int next = end;
+    while (next < source.length() && Character.isWhitespace(source.charAt(next))) {
+      next++;
+    }
+    return switch (keyword) {
+      case AND, OR, NOT, IN, LIKE, EXISTS, BOOLEAN -> false;
+      case ISO, INTERVAL -> !source.startsWith("'", next) && !source.startsWith("\"", next);
+      case MINIMUM_SHOULD_MATCH -> !source.startsWith("=", next) || source.startsWith("==", next);
+      default -> !source.startsWith("(", next);
+    };
   }
 
   /// Emits the name that ends at `end`, together with any subscripts that immediately follow it.
