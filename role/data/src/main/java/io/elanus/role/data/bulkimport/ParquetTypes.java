@@ -18,11 +18,13 @@ final class ParquetTypes {
   static void check(FieldSchema field, SchemaNode column) {
     LeafType type = column.type();
     boolean sparse = field.type() == DataType.SPARSE_FLOAT_VECTOR;
-    if (column.isList()) {
+    if (field.type() == DataType.JSON && !field.isDynamic() && (column.isList() || type == null)) {
+      return;
+    } else if (column.isList()) {
       require(
           field.type() == DataType.ARRAY || (field.type().isVector() && !sparse), field, "list");
     } else if (type == null) {
-      require(sparse, field, "struct");
+      require(sparse || field.isDynamic(), field, "struct");
     } else {
       boolean plain =
           type.logical() == LeafType.Logical.NONE || type.logical() == LeafType.Logical.STRING;

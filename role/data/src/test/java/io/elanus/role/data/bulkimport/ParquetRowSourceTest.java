@@ -119,6 +119,19 @@ class ParquetRowSourceTest {
   }
 
   @Test
+  void aJsonFieldTakesStructsAndLists() {
+    CollectionSchema schema =
+        schema(FieldSchema.of(103, "a", DataType.JSON), FieldSchema.of(104, "sp", DataType.JSON));
+
+    assertThat(
+            JsonRows.read(schema, read(file("rows.parquet"), schema), JsonRows.Mode.IMPORT)
+                .columns())
+        .filteredOn(column -> column.type() == DataType.JSON)
+        .extracting(column -> column.column().stringAt(0))
+        .containsExactly("[\"x\",\"y\"]", "{\"indices\":[3,4000000000],\"values\":[0.5,1.5]}");
+  }
+
+  @Test
   void readsFileWithoutRows() {
     assertThat(read(file("no-rows.parquet"), schema())).isEmpty();
   }
