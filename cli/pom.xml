@@ -25,8 +25,6 @@
     <dependency><groupId>dev.hardwood</groupId><artifactId>hardwood-core</artifactId></dependency>
     <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId></dependency>
     <dependency><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId></dependency>
-    <!-- Only for its detection of encodings. -->
-    <dependency><groupId>com.ibm.icu</groupId><artifactId>icu4j</artifactId></dependency>
     <!-- Only for the rules of .gitignore. -->
     <dependency><groupId>org.eclipse.jgit</groupId><artifactId>org.eclipse.jgit</artifactId><version>${jgit.version}</version></dependency>
   </dependencies>

@@ -98,8 +98,6 @@ def copy_libraries(image, extra):
         if extra == next((name for name, jars in EXTRAS.items() if re.match(jars, str(path))), "") and not UNUSED_JARS.match(jar.name):
             # Encrypted documents need the ciphers that the server omits, and Google's client the package com.google.api.
             repack(jar, image / "lib" / extra / jar.name, NO_SIGNATURE.match if extra in ("cloud", "documents") else is_needed)
-        elif not extra and jar.name.startswith("icu4j"):  # `elanus import` needs its encoding detector.
-            repack(jar, image / f"lib/{jar.stem}-charsets.jar", re.compile("com/ibm/icu/text/Charset|.*LICENSE").match)
 
 
 def link_runtime(runtime, modules):

@@ -50,7 +50,10 @@ def test_parquet_and_append(server, tmp_path):
     assert "no column for [s]" in server.run("import", more, "--collection", "parts", "--append").stderr
     assert [(row["id"], row["n"]) for row in server.rows("parts")] == [("a", 1), ("b", 7), ("c", None)]
     more.write_text('{"id": "b", "embedding": [1, 1], "N": 8}')
-    assert "no field for the column 'N'" in server.run("import", more, "--collection", "parts", "--append", status=1).stderr
+    server.run("import", more, "--collection", "parts", "--append")
+    assert server.rows("parts")[1]["n"] == 8
+    more.write_text('{"id": "b", "embedding": [1, 1], "m": 8}')
+    assert "no field for the column 'm'" in server.run("import", more, "--collection", "parts", "--append", status=1).stderr
 
 
 def test_invalid_rows_are_skipped_on_request_and_a_collection_is_replaced(server, tmp_path):
@@ -120,12 +123,14 @@ def test_documents_are_searched_by_keywords_without_a_model(server, tmp_path):
     assert "birds.markdown" in output and "Owls" in output and "hover" not in output and "\x1b" not in output
 
 
-def test_a_table_needs_no_options_but_for_the_model(server, tmp_path):
+def test_a_table_needs_no_options_but_for_the_model_and_a_legacy_encoding(server, tmp_path):
     file = tmp_path / "recipes.csv.gz"
     file.write_bytes(gzip.compress(("1,甜点,提拉米苏是一种非常有名的意大利甜点，不需要使用烤箱就可以在家里做出来\n2,汤,\n"
                                     "3,家常菜,西红柿炒鸡蛋是一道非常常见的家常菜，我们可以在十分钟之内把它做好\n").encode("gb18030")))
-    result = server.run("import", file, "--collection", "recipes", "--model", "none")
-    assert all(guess in result.stderr for guess in ("GB18030", "--header=yes", "'column3' is searchable", "multilingual"))
+    command = "import", file, "--collection", "recipes", "--model", "none"
+    assert "--encoding" in server.run(*command, status=1).stderr
+    result = server.run(*command, "--encoding", "GB18030")
+    assert all(guess in result.stderr for guess in ("--header=yes", "'column3' is searchable", "multilingual"))
     assert len(server.rows("recipes")) == 3
     assert server.json("search", "recipes", "西红柿炒鸡蛋怎么做")[0]["fields"]["column1"] == 3
     assert "write == instead" in server.run("search", "recipes", "汤", "--filter", "column1 > 1 and column2 = '汤'", status=1).stderr
@@ -170,7 +175,7 @@ def test_chinese_passages_fit_a_model_that_reads_512_characters(server, tmp_path
     text = "西红柿炒鸡蛋是家常菜" * 90
     (tmp_path / "a.csv").write_text(f"n,text\n1,{text}\n", encoding="utf-8")
     server.run("import", tmp_path / "a.csv", "--collection", "dishes", "--split", "--model", "none")
-    assert {row["passage"]: row["text"] for row in server.rows("dishes")} == {1: text[:500], 2: text[500:]}
+    assert {row["passage"]: row["text"] for row in server.rows("dishes")} == {1: text[:400], 2: text[400:800], 3: text[800:]}
 
 
 def test_a_table_without_text_is_searched_by_its_values(server, tmp_path):
@@ -200,7 +205,7 @@ def test_a_detected_title_is_reported_and_can_be_kept(server, tmp_path):
     command = ["import", file, "--collection", "detected", "--model", "none", "--dry-run"]
     result = server.run(*command)
     assert "'Sightings'; --skip-lines 0" in result.stderr and "Checked 2 rows" in result.stdout
-    assert server.json(*command, "--skip-lines", "0", "--header", "no")["rows"] == 3
+    assert server.json(*command, "--skip-lines", "0", "--header", "no", "--fill-short-rows")["rows"] == 3
 
 
 def test_keywords_cover_all_text_and_no_command_is_a_dead_end(server, tmp_path):
@@ -228,6 +233,37 @@ def test_a_table_of_another_extension_is_searched_by_vector_or_by_keyword(server
     for query in "[0.1, 9e-1]", "east":
         assert server.json("search", "compass", query)[0]["fields"]["name"] == "east"
     server.run("import", tmp_path / "a.txt", "--collection", "plain", "--delimiter", "tab", "--model", "none", "--dry-run")
+
+
+def test_appended_columns_keep_their_types(server, tmp_path):
+    def write(*rows):
+        file.write_text(f"id,iso,{','.join(f'c{i}' for i in range(60))},zip,floor\n"
+                        + "".join(f"{key},DE,{'1,' * 60}{rest}\n" for key, rest in rows))
+
+    file = tmp_path / "wide.csv"
+    command = "import", file, "--collection", "wide"
+    write((7, "01067,1"), (8, "10115,2"))
+    server.run(*command, "--model", "none")
+    write((9, "10115,3"))
+    server.run(*command, "--append")
+    assert [row["id"] for row in server.json("query", "wide", 'zip == "10115" and iso == "DE"')] == [8, 9]
+    for row, value in (("007", "10115,3"), "007"), ((10, "10115,B1"), "B1"):
+        write(row)
+        assert f'cannot hold "{value}"' in server.run(*command, "--append", status=1).stderr
+    write(("007", "20095,3"))
+    server.run(*command, "--append", "--type", "id=Int64")
+    assert server.rows("wide")[0]["zip"] == "20095"
+
+
+def test_an_export_is_private_and_does_not_revive_expired_rows(server, tmp_path):
+    server.rest("collections/create", collectionName="brief", dimension=2, properties={"collection.ttl.seconds": "1"})
+    server.run("export", "brief", "--output", tmp_path / "a.parquet")
+    assert [file.stat().st_mode & 0o777 for file in tmp_path.iterdir()] == [0o600]
+    server.rest("entities/insert", collectionName="brief", data=[{"id": 1, "vector": [1, 0]}])
+    wait_for("the expiry of a later row", lambda: not server.rows("brief"))
+    command = "import", tmp_path / "a.parquet", "--collection", "revived"
+    assert "--revive" in server.run(*command, status=1).stderr
+    server.run(*command, "--revive")
 
 
 GOOD_ROWS = 25_000  # More than the sample and than a batch, so rows have been written before the bad one.

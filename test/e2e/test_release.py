@@ -78,7 +78,7 @@ def test_the_core_wheel_runs_the_commands_and_names_missing_extras(installed, tm
     assert run("python", "-c", f"import elanus; print(elanus.Server(settings={tls}).uri)", env=installed, cwd=tmp_path).startswith("https")
 
     table = tmp_path / "menu.csv"
-    table.write_text("id,text\n1,Crème brûlée préparée à la française avec des fraises\n2,Une soupe très épicée\n", encoding="latin-1")
+    table.write_text("id,text\n1,Crème brûlée préparée à la française avec des fraises\n2,Une soupe très épicée\n", encoding="utf-16")
     with standalone(tmp_path, launcher=f"{installed['PATH']}/elanus", environment=installed) as server:
         assert Path(f"/proc/{server.pid}/exe").resolve().is_relative_to(installed["HOME"])
         assert "elanus.aot" in Path(f"/proc/{server.pid}/maps").read_text(), "the JVM rejected the AOT cache"

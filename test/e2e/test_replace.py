@@ -184,10 +184,11 @@ def test_kept_fields_read_the_cells_as_before(server, run):
     client.create_collection("cells", schema=schema, index_params=indexes)
     table = 'id,tenant,floor,version,zip,v\n1,003,007,1.10,12345,"[1,0]"\n2,4,8,beta,54321,"[1,0]"\n'
 
-    assert WARNING not in run("cells", table, "--replace")
+    assert 'cannot hold "003"' in run("cells", table, "--replace", status=1)
+    assert WARNING not in run("cells", table, "--replace", "--type", "tenant=Int64", "--type", "floor=Int32")
     first = server.rows("cells", ["tenant", "floor", "version", "zip"])[0]
     assert (first["tenant"], first["floor"], first["zip"]) == (3, 7, "12345") and "1.10" in first["version"]
-    assert "line 2" in run("cells", table.replace("007", "7.5"), "--replace", status=1)
+    assert "line 2" in run("cells", table.replace("003", "3").replace("007", "7.5"), "--replace", status=1)
 
 
 def test_the_stored_nulls_do_not_apply_to_an_export(server, run, tmp_path):

@@ -3,6 +3,7 @@ package io.elanus.cli;
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.PropertyKeys;
+import io.elanus.base.time.HybridTs;
 import io.elanus.cli.client.CollectionDefinition;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.Page;
@@ -11,17 +12,19 @@ import io.elanus.cli.client.RowScanner;
 import io.elanus.cli.terminal.Progress;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.common.ingest.RowAssembler;
+import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.security.SecureRandom;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.JsonNodeFactory;
 
@@ -69,13 +72,18 @@ final class ExportCommand implements Command {
       throw new CommandException(
           "collection " + collection + " is not loaded, so its rows cannot be read");
     }
-    Path partial =
-        file.resolveSibling(
-            "%s.%x.partial".formatted(file.getFileName(), new SecureRandom().nextInt()));
-    invocation.onAbort(() -> partial.toFile().delete());
     try {
-      long rows = write(invocation, collection, definition, new ExportFile(partial, definition));
+      // Only its owner can enter this directory, whatever files the writer creates in it.
+      Path directory =
+          Files.createTempDirectory(
+              file.toAbsolutePath().getParent(), file.getFileName() + ".partial");
+      invocation.onAbort(() -> remove(directory));
+      Path partial = directory.resolve("rows");
+      long timeMs = new HybridTs(collection.allocTimestamp()).physicalMs();
+      long rows =
+          write(invocation, collection, definition, new ExportFile(partial, definition, timeMs));
       publish(partial, file, rows, invocation.has("force"));
+      remove(directory);
       invocation
           .terminal()
           .result(
@@ -92,6 +100,11 @@ final class ExportCommand implements Command {
     }
   }
 
+  private static void remove(Path directory) {
+    Stream.ofNullable(directory.toFile().listFiles()).flatMap(Stream::of).forEach(File::delete);
+    directory.toFile().delete();
+  }
+
   private static void publish(Path partial, Path file, long rows, boolean isForced)
       throws IOException {
     try (FileChannel content = FileChannel.open(partial, StandardOpenOption.WRITE)) {
@@ -105,9 +118,12 @@ final class ExportCommand implements Command {
                   + " was kept; to replace it anyway, delete it first"
               : "another program has created " + file + " meanwhile; choose another --output");
     }
-    if (Files.exists(file)
-        && file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-      Files.setPosixFilePermissions(partial, Files.getPosixFilePermissions(file));
+    if (file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+      Files.setPosixFilePermissions(
+          partial,
+          Files.exists(file)
+              ? Files.getPosixFilePermissions(file)
+              : PosixFilePermissions.fromString("rw-------"));
     }
     Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
   }
@@ -154,7 +170,10 @@ final class ExportCommand implements Command {
                   .formatted(Terminal.count(total, "row")));
     }
     if (PropertyKeys.ttlMs(definition.properties()) > 0) {
-      invocation.terminal().note("warning: 'elanus import' restarts the time to live of the rows");
+      invocation
+          .terminal()
+          .note(
+              "warning: 'elanus import' restarts the time to live of the rows, and rejects the file once they have all expired");
     }
     if (problem.get() != null) {
       invocation

@@ -429,7 +429,7 @@ public record RemoteCollection(ApiClient client, String database, String name) {
   }
 
   /// Returns a timestamp that follows all acknowledged writes, or 0 if the server refuses.
-  long allocTimestamp() {
+  public long allocTimestamp() {
     try {
       return client
           .call(database, stub -> stub.allocTimestamp(AllocTimestampRequest.getDefaultInstance()))

@@ -2,6 +2,7 @@ package io.elanus.cli.importer;
 
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.time.HybridTs;
 import io.elanus.cli.CollectionsCommand;
 import io.elanus.cli.Command;
 import io.elanus.cli.Invocation;
@@ -9,25 +10,35 @@ import io.elanus.cli.ServerModels;
 import io.elanus.cli.UsageException;
 import io.elanus.cli.client.CollectionDefinition;
 import io.elanus.cli.client.CommandException;
+import io.elanus.cli.client.Page;
 import io.elanus.cli.client.RemoteCollection;
+import io.elanus.cli.client.RowScanner;
+import io.elanus.cli.source.DecimalMark;
 import io.elanus.cli.source.DerivedFields;
 import io.elanus.cli.source.Input;
 import io.elanus.cli.source.ReadOptions;
 import io.elanus.cli.source.RowConverter;
 import io.elanus.cli.terminal.Terminal;
+import io.elanus.common.ingest.ExactJson;
 import io.elanus.wire.meta.WritePolicy;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.HexFormat;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.node.StringNode;
 
 /// `elanus import`: creates a collection from files.
 ///
@@ -62,7 +73,7 @@ public final class ImportCommand implements Command {
       --no-ignore            Also reads the files that Git ignores.
       --reselect             Discards the options that the collection has stored from earlier imports,
                              such as --include, --exclude and --omit.
-      --allow-secrets        Also imports private keys, and files such as prod.env or terraform.tfstate.
+      --allow-secrets        Also imports keys and passwords, and files such as prod.env or terraform.tfstate.
       --as documents|tables  How the files are read (default: by their types).
       --rows KEY             The array or object with the rows of a JSON file, such as items or /data/items;
                              'none' makes one row of the file (default: detected).
@@ -81,14 +92,19 @@ public final class ImportCommand implements Command {
                              of an analyzer as JSON (default: multilingual, which keeps the words of every script).
       --primary-key COLUMN   The primary key (default: the column id if it is unique, else generated keys).
       --auto-id              Generates the primary keys.
-      --type COLUMN=TYPE     Overrides an inferred type, such as zip=VarChar. Can be repeated.
+      --type COLUMN=TYPE     Overrides an inferred type, such as zip=VarChar. Can be repeated. Naming
+                             the type of an existing field lets it round, and take 007 for 7.
       --metric NAME          COSINE (default), L2 or IP.
-      --encoding NAME        The encoding of CSV and text files, such as windows-1252 (default: detected).
+      --encoding NAME        The encoding of text files that are not UTF-8, such as windows-1252.
       --delimiter CHARACTER  The separator in CSV files, or tab (default: detected).
       --header yes|no        Whether the first row of CSV files names the columns (default: detected).
       --skip-lines N         The number of title or comment lines at the top of CSV files (default: detected).
+      --skip-footer N        The number of totals or notes at the end of CSV files.
+      --fill-short-rows      Takes the values that a row of a CSV file lacks at its end for null.
+      --decimal point|comma  The decimal mark in CSV files (default: detected for each column).
       --quotes yes|no        Whether double quotes enclose values in CSV files (default: yes).
       --skip-invalid         Omits the rows with an invalid value or a repeated key instead of failing.
+      --revive               Imports an export whose rows have all outlived their time to live.
       --dry-run              Prints the schema and checks every row, but changes nothing.
       --replace              Replaces an existing collection of that name once the new one is complete. Its
                              definition, aliases and grants are kept, unless an option or the input
@@ -130,6 +146,7 @@ public final class ImportCommand implements Command {
         "quotes=",
         "analyzer=",
         "skip-invalid",
+        "revive",
         "dry-run",
         "replace",
         "append",
@@ -138,6 +155,9 @@ public final class ImportCommand implements Command {
         "split",
         "header=",
         "skip-lines=",
+        "skip-footer=",
+        "fill-short-rows",
+        "decimal=",
         "encoding=");
   }
 
@@ -148,10 +168,7 @@ public final class ImportCommand implements Command {
     SelectionOptions selection = new SelectionOptions(invocation, target, path);
     try (Input input =
         Input.of(
-            path,
-            readOptions(invocation, target),
-            selection.selection(),
-            invocation.terminal()::note)) {
+            path, readOptions(invocation), selection.selection(), invocation.terminal()::note)) {
       return run(invocation, target, input, selection);
     }
   }
@@ -179,15 +196,16 @@ public final class ImportCommand implements Command {
     if (!terminal.json() && !(syncs && exists)) {
       terminal.out().println(SchemaReport.table(schema) + System.lineSeparator());
     }
-    RowConverter converter =
-        appends || exported != null
-            ? RowConverter.forDeclared(schema, /* isExport= */ exported != null)
-            : exists || replacement != null
-                ? RowConverter.forSynchronized(schema, options.typedColumns())
-                : RowConverter.forInferred(schema, options.typedColumns());
+    RowConverter converter = new RowConverter(input, schema, options.typedColumns());
     if (replacement != null) {
-      converter.keepAsText(options.textColumns());
-      converter.keepAsText(replacement.keysIndexedAsText());
+      replacement
+          .keysIndexedAsText()
+          .forEach(key -> converter.keepType(key, StringNode.valueOf("")));
+    } else if (exists) {
+      if (syncs && !isDryRun && !converter.dynamicColumns().isEmpty()) {
+        target.load(terminal);
+      }
+      keepDynamicTypes(target, schema, converter, terminal);
     }
     RowWriter writer = writer(invocation, input, definition, converter, replacement != null);
     long rows = isDryRun || appends || syncs || writer.embeds() ? writer.check(exists) : 0;
@@ -222,6 +240,40 @@ public final class ImportCommand implements Command {
     printResult(json.set("fields", SchemaReport.json(schema)), summary, writer, terminal);
     noteKeptRows(kept, terminal);
     return kept.isEmpty();
+  }
+
+  /// Makes the columns without a field keep the types that they have in the rows of `target`.
+  private static void keepDynamicTypes(
+      RemoteCollection target, CollectionSchema schema, RowConverter converter, Terminal terminal) {
+    Set<String> unknown = new LinkedHashSet<>(converter.dynamicColumns());
+    String dynamic = CollectionSchema.DYNAMIC_FIELD;
+    RowScanner scanner =
+        new RowScanner(
+            target,
+            schema.primaryKey(),
+            List.of(schema.primaryKey().name(), dynamic),
+            /* zone= */ "");
+    for (String column : List.copyOf(unknown)) {
+      String filter = "%s[%s] is not null".formatted(dynamic, Page.literal(column));
+      Page page;
+      try {
+        page = unknown.contains(column) ? scanner.next("", /* after= */ null, filter) : null;
+      } catch (CommandException e) {
+        // An append needs neither a loaded collection nor the privilege to read it.
+        terminal.note(
+            "warning: the dynamic keys get the types of this input, because the stored ones cannot be read: "
+                + e.getMessage());
+        return;
+      }
+      if (page != null) {
+        JsonNode stored = ExactJson.DOUBLE.read(page.column(dynamic).stringAt(0));
+        stored.forEachEntry((key, value) -> {
+          if (!value.isNull() && unknown.remove(key)) {
+            converter.keepType(key, value);
+          }
+        });
+      }
+    }
   }
 
   private static RowWriter writer(
@@ -288,12 +340,15 @@ public final class ImportCommand implements Command {
             .terminal()
             .note("the collection has no field for page numbers; --replace adds it");
       }
-      return withChecksums(invocation, target, given, input);
+      return withChecksums(invocation, target, given, input, options.typedColumns());
     }
-    if (!options.isEmpty(/* allowsModel= */ !exists)) {
+    if (!options.hasOnly(exists ? "type" : "model")) {
       throw new UsageException(
           "the schema is that of the %s collection, so options cannot change it"
               .formatted(exists ? "existing" : "exported"));
+    }
+    if (exists) {
+      options.checkMatches(given);
     }
     if (!exists) {
       models.checkConsent(given.schema(), invocation.options("model"), invocation.has("yes"));
@@ -309,7 +364,8 @@ public final class ImportCommand implements Command {
       Invocation invocation,
       RemoteCollection target,
       CollectionDefinition definition,
-      Input input) {
+      Input input,
+      Set<String> typedColumns) {
     if (definition.schema().primaryKey().isAutoId()) {
       throw new CommandException(
           "collection %s generates its keys, so its rows cannot be matched; add --replace once to create it again"
@@ -324,14 +380,8 @@ public final class ImportCommand implements Command {
               .formatted(target));
     }
     // The wrong input must not change the schema.
-    RowConverter converter = RowConverter.forDeclared(definition.schema(), /* isExport= */ false);
-    new RowWriter(
-            input,
-            definition,
-            converter,
-            invocation.has("skip-invalid"),
-            /* marksRows= */ true,
-            invocation.terminal())
+    RowConverter converter = new RowConverter(input, definition.schema(), typedColumns);
+    writer(invocation, input, definition, converter, /* replaces= */ false)
         .check(/* isExisting= */ true);
     FieldSchema field = DerivedFields.checksumField(DerivedFields.CHECKSUM_NAME);
     invocation
@@ -364,6 +414,13 @@ public final class ImportCommand implements Command {
   private static void checkTarget(Invocation invocation, RemoteCollection target, Input input) {
     invocation.checkExclusive("append", "replace");
     invocation.checkExclusive("append", "sync");
+    OptionalLong expiryMs = invocation.has("revive") ? OptionalLong.empty() : input.expiryMs();
+    if (expiryMs.isPresent()
+        && expiryMs.getAsLong() <= new HybridTs(target.allocTimestamp()).physicalMs()) {
+      throw new CommandException(
+          "the exported rows had all expired by %s; --revive imports them with a new time to live"
+              .formatted(Instant.ofEpochMilli(expiryMs.getAsLong())));
+    }
     if (invocation.has("yes")
         && !invocation.has("sync")
         && !invocation.has("replace")
@@ -389,7 +446,7 @@ public final class ImportCommand implements Command {
     }
   }
 
-  private static ReadOptions readOptions(Invocation invocation, RemoteCollection target) {
+  private static ReadOptions readOptions(Invocation invocation) {
     String delimiter = invocation.option("delimiter");
     if (delimiter != null && !delimiter.matches("tab|[\\x01-\\uffff&&[^\"\\r\\n]]")) {
       throw new UsageException("--delimiter needs one character, or tab");
@@ -399,18 +456,27 @@ public final class ImportCommand implements Command {
     if (name != null && encoding == null) {
       throw new UsageException("--encoding needs a name such as UTF-8, windows-1252 or GB18030");
     }
-    String skipped = invocation.option("skip-lines");
-    if (skipped != null && !skipped.matches("\\d{1,9}")) {
-      throw new UsageException("--skip-lines needs a number of lines");
+    String decimal = invocation.option("decimal");
+    if (decimal != null && !decimal.matches("point|comma")) {
+      throw new UsageException("--decimal needs point or comma");
     }
     return new ReadOptions(
         delimiter == null ? null : delimiter.replace("tab", "\t").charAt(0),
         yesOrNo(invocation, "quotes"),
         yesOrNo(invocation, "header"),
         encoding,
-        skipped == null ? null : Integer.valueOf(skipped),
-        /* rejectsTruncation= */ (invocation.has("sync") || invocation.has("replace"))
-            && target.exists());
+        count(invocation, "skip-lines"),
+        count(invocation, "skip-footer"),
+        decimal == null ? null : DecimalMark.valueOf(decimal.toUpperCase(Locale.ROOT)),
+        invocation.has("fill-short-rows"));
+  }
+
+  private static @Nullable Integer count(Invocation invocation, String option) {
+    String value = invocation.option(option);
+    if (value != null && !value.matches("\\d{1,9}")) {
+      throw new UsageException("--" + option + " needs a number of lines");
+    }
+    return value == null ? null : Integer.valueOf(value);
   }
 
   private static @Nullable Boolean yesOrNo(Invocation invocation, String option) {

@@ -45,7 +45,6 @@ final class RowWriter {
   private final Input input;
   private final CollectionDefinition definition;
   private final FieldSchema key;
-  private final boolean isExport;
   private final RowConverter converter;
   private final Terminal terminal;
   private final int batchRows;
@@ -73,14 +72,14 @@ final class RowWriter {
     this.input = input;
     this.definition = definition;
     this.key = schema.primaryKey();
-    this.isExport = converter.isExport();
     this.converter = converter;
     this.skipsInvalid = skipsInvalid;
     this.terminal = terminal;
     this.marksRows = marksRows;
     this.embeddedFields =
         schema.functions().stream()
-            .filter(function -> !isExport && function.type() == FunctionType.TEXT_EMBEDDING)
+            .filter(
+                function -> !converter.isExport() && function.type() == FunctionType.TEXT_EMBEDDING)
             .map(function -> function.inputs().getFirst())
             .toList();
     this.batchRows = embeds() ? EMBEDDED_BATCH_ROWS : BATCH_ROWS;
@@ -115,7 +114,7 @@ final class RowWriter {
   }
 
   boolean isExport() {
-    return isExport;
+    return converter.isExport();
   }
 
   /// Validates all rows without writing them, and returns their number.
@@ -177,10 +176,10 @@ final class RowWriter {
       terminal.note(
           "the input has no column for " + missing + ", so its rows get null or the default there");
     }
-    if (!isExport && columns.stream().anyMatch(NamedColumn::dynamic)) {
+    if (!isExport() && columns.stream().anyMatch(NamedColumn::dynamic)) {
       terminal.note("columns that match no field go to the dynamic field");
     }
-    if (!marksRows && !isExport && DerivedFields.checksumOf(definition.schema()) != null) {
+    if (!marksRows && !isExport() && DerivedFields.checksumOf(definition.schema()) != null) {
       terminal.note(
           "--sync does not remove appended rows, unless it has found them in its input since");
     }
@@ -326,7 +325,7 @@ final class RowWriter {
   private String partitionOf(Row row) {
     // A replacement may keep a partition key that the exported collection did not have.
     boolean isRouted = !appends && definition.partitions().isEmpty();
-    return isExport && !isRouted
+    return isExport() && !isRouted
         ? row.values().path(CollectionDefinition.PARTITION_COLUMN).asString("")
         : "";
   }
@@ -336,7 +335,7 @@ final class RowWriter {
     Page page = pageOf(columns);
     // One exported file repeats a key only where the collection did, in different partitions. A new
     // collection keeps those rows, but in an append one would replace the other.
-    if (page == null || (isExport && input.fileCount() == 1 && !appends && !needsDistinctKeys)) {
+    if (page == null || (isExport() && input.fileCount() == 1 && !appends && !needsDistinctKeys)) {
       return rows;
     }
     List<Row> distinct = new ArrayList<>();
@@ -349,7 +348,7 @@ final class RowWriter {
                 .invalid(
                     "an earlier row has the same primary key "
                         + page.key(i)
-                        + (isExport
+                        + (isExport()
                             ? ""
                             : "; --skip-invalid keeps only the first, and another --primary-key or --auto-id keeps all")));
       }

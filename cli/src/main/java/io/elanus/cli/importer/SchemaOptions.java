@@ -44,7 +44,6 @@ final class SchemaOptions {
 
   private final Invocation invocation;
   private final Choices choices;
-  private List<String> textColumns = List.of();
   private final String metric;
 
   /// The value of `--model`, or empty.
@@ -110,21 +109,14 @@ final class SchemaOptions {
     return types;
   }
 
-  /// Returns whether no option is given, apart from `--model` if that is allowed.
-  boolean isEmpty(boolean allowsModel) {
-    return NAMES.stream()
-        .filter(invocation::has)
-        .allMatch(name -> allowsModel && name.equals("model"));
+  /// Returns whether no option other than `allowed` is given.
+  boolean hasOnly(String allowed) {
+    return NAMES.stream().filter(invocation::has).allMatch(allowed::equals);
   }
 
   /// Returns the columns whose type the user has chosen.
   Set<String> typedColumns() {
     return choices.types().keySet();
-  }
-
-  /// Returns the CSV columns in which [#infer] has found text.
-  List<String> textColumns() {
-    return textColumns;
   }
 
   /// Returns the definition of the collection `name` for `input`, and installs its model.
@@ -134,7 +126,6 @@ final class SchemaOptions {
       Input input, String name, @Nullable CollectionSchema old, ServerModels models) {
     SchemaInference inference =
         new SchemaInference(input, choices, old, invocation.terminal()::note);
-    textColumns = inference.textColumns();
     boolean hasText = !inference.embeddedColumns().isEmpty();
     boolean namesModel = invocation.has("model") && !modelName.equals(NO_MODEL);
     if (!hasText && (namesModel || invocation.has("analyzer") || invocation.has("split"))) {

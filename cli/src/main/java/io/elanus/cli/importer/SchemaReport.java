@@ -6,7 +6,6 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.cli.terminal.Terminal;
 import java.util.List;
-import java.util.stream.Stream;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 
@@ -24,7 +23,8 @@ final class SchemaReport {
 
   static ArrayNode json(CollectionSchema schema) {
     ArrayNode json = JsonNodeFactory.instance.arrayNode();
-    declaredFields(schema)
+    schema.fields().stream()
+        .filter(field -> !field.isDynamic())
         .forEach(field ->
             json.addObject()
                 .put("name", field.name())
@@ -32,10 +32,6 @@ final class SchemaReport {
                 .put("primaryKey", field.isPrimaryKey())
                 .put("nullable", field.isNullable()));
     return json;
-  }
-
-  private static Stream<FieldSchema> declaredFields(CollectionSchema schema) {
-    return schema.fields().stream().filter(field -> !field.isDynamic());
   }
 
   private static String type(FieldSchema field) {

@@ -9,13 +9,16 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashSet;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 
 /// Statistics of the sampled values of one column.
@@ -37,29 +40,41 @@ final class ColumnProfile {
     DOCUMENT
   }
 
-  /// Leading zeros and plus signs mark a string, such as a postal code or a phone number.
-  private static final Pattern INTEGER = Pattern.compile("-?(0|[1-9][0-9]*)");
+  /// Telephone numbers and addresses look like hundreds of millions.
+  private static final Pattern GROUPED_CODE = Pattern.compile("\\d{3}(?:[ .]\\d{3}){2,4}");
 
-  private static final Pattern REAL =
-      Pattern.compile(
-          "-?(0|[1-9][0-9]*)?(\\.[0-9]+)?(?<=[0-9])\\.?([eE]([0-9]{1,2}|[-+][0-9]{1,3}))?");
-  private static final Pattern NONZERO = Pattern.compile("[-0.]*[1-9]");
+  /// NumPy prints only the ends of an array of more than 1,000 numbers.
+  private static final Pattern SHORTENED =
+      Pattern.compile("\\[[-+\\d.e\\s]{1,99}\\s\\.\\.\\.\\s[-+\\d.e\\s]{1,99}]");
+
+  /// No vector and no JSON value is longer, and the tree of a longer cell could fill the heap.
+  private static final int MAX_PARSED_CHARS = 1 << 20;
+
   private static final Set<Kind> NUMBER_LISTS =
       EnumSet.of(Kind.INTEGER_LIST, Kind.REAL_LIST, Kind.EMPTY_LIST);
 
   private static final Set<DataType> NARROW_NUMBERS =
       Set.of(DataType.INT8, DataType.INT16, DataType.INT32, DataType.FLOAT);
 
-  /// The spellings of a missing value that pandas, R and databases write.
+  /// The spellings of a missing value that pandas, R, Excel and databases write, in lower case.
   private static final Set<String> NULL_MARKERS =
       Set.of(
-          "", "NA", "N/A", "n/a", "#N/A", "#NA", "<NA>", "NaN", "nan", "-NaN", "-nan", "NULL",
-          "null", "None", "\\N");
+          "", "na", "n/a", "#n/a", "#na", "<na>", "nan", "-nan", "null", "none", "#div/0!",
+          "#value!", "#ref!", "#num!", "#name?", "\\n");
 
   /// The average length from which a text says enough for a model.
   private static final int MIN_PROSE_CHARS = 40;
 
   private static final int TOKEN_CHARS = 8;
+
+  /// The location of the first number that only one mark can read, by that mark.
+  final Map<DecimalMark, String> marks = new EnumMap<>(DecimalMark.class);
+
+  /// The location of the first number such as `1.234`, by its separator. These count as integers.
+  final Map<Character, String> ambiguous = new TreeMap<>();
+
+  /// The location of the first list whose middle NumPy has left out.
+  @Nullable String firstShortened;
 
   private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
   private final Map<Kind, String> firstLocations = new EnumMap<>(Kind.class);
@@ -67,6 +82,7 @@ final class ColumnProfile {
   private final Set<String> distinctKeys = new HashSet<>();
   private boolean isText;
   private @Nullable String firstInexact;
+  private int groupedCodes;
   private boolean hasLargeElements;
   private boolean hasBytes;
   private boolean hasNestedText;
@@ -76,7 +92,8 @@ final class ColumnProfile {
   private int maxBytes;
   private final LanguageProfile language = new LanguageProfile();
 
-  void add(JsonNode raw, Row row, boolean mayBeKey) {
+  /// Adds `raw`, which is or stands for `value`.
+  void add(JsonNode raw, JsonNode value, Row row, boolean mayBeKey) {
     isText |= row.isText();
     if (raw.isNull()) {
       return;
@@ -89,10 +106,12 @@ final class ColumnProfile {
       return;
     }
     values++;
-    JsonNode value = row.isText() ? parse(raw.stringValue()) : raw;
     Kind kind = kindOf(value);
-    if (counts.merge(kind, 1, Integer::sum) == 1) {
-      firstLocations.put(kind, row.location());
+    counts.merge(kind, 1, Integer::sum);
+    firstLocations.computeIfAbsent(kind, _ -> row.location());
+    String text = raw.stringValue(/* defaultValue= */ "");
+    if (firstShortened == null && text.startsWith("[") && SHORTENED.matcher(text).matches()) {
+      firstShortened = row.location();
     }
     if (firstInexact == null && !fitsDouble(value)) {
       firstInexact = row.location();
@@ -107,20 +126,51 @@ final class ColumnProfile {
     }
     hasNestedText |= kind == Kind.STRING_LIST || kind == Kind.DOCUMENT;
     if (raw.isString()) {
-      addText(raw.stringValue(), kind == Kind.STRING);
+      addText(text, kind == Kind.STRING);
     } else if (raw.isBinary()) {
-      String text = RowConverter.decode(raw.binaryValue());
-      hasBytes |= text == null;
-      addText(text == null ? raw.asString() : text, /* isWords= */ text != null);
+      String decoded = RowConverter.decode(raw.binaryValue());
+      hasBytes |= decoded == null;
+      addText(decoded == null ? raw.asString() : decoded, /* isWords= */ decoded != null);
     } else if (raw.isContainer() && (hasNestedText || raw.size() > SchemaInference.MAX_CAPACITY)) {
       addText(raw.toString(), /* isWords= */ false);
     }
   }
 
+  /// Counts a kind that only the whole column shows.
+  void add(Kind kind, String location) {
+    counts.merge(kind, 1, Integer::sum);
+    firstLocations.putIfAbsent(kind, location);
+  }
+
+  /// Notes which mark the number `text` needs.
+  void addMark(String text, Row row) {
+    groupedCodes += text.length() > TOKEN_CHARS && GROUPED_CODE.matcher(text).matches() ? 1 : 0;
+    int last = Math.max(text.lastIndexOf('.'), text.lastIndexOf(','));
+    if (last >= 0) {
+      // A separator that occurs twice groups thousands.
+      boolean isMark = text.indexOf(text.charAt(last)) == last;
+      marks.computeIfAbsent(
+          (text.charAt(last) == '.') == isMark ? DecimalMark.POINT : DecimalMark.COMMA,
+          _ -> row.location());
+    }
+  }
+
+  /// Makes the column text if its numbers contradict each other or are codes, and returns its
+  /// [#marks] otherwise.
+  Set<DecimalMark> settleMarks() {
+    if (marks.size() > 1) {
+      add(Kind.STRING, marks.getOrDefault(DecimalMark.COMMA, ""));
+    } else if (groupedCodes > 0 && groupedCodes == values) {
+      add(Kind.STRING, firstLocations.getOrDefault(Kind.INTEGER, ""));
+    }
+    return hasOnly(Kind.INTEGER, Kind.REAL) ? marks.keySet() : Set.of();
+  }
+
   /// Returns whether a CSV cell stands for null unless its column has strings, in which `NA` may be
   /// Namibia.
   static boolean isNullMarker(String cell) {
-    return NULL_MARKERS.contains(cell.strip());
+    return cell.length() < MIN_PROSE_CHARS
+        && NULL_MARKERS.contains(cell.strip().toLowerCase(Locale.ROOT));
   }
 
   boolean hasNullMarkers() {
@@ -172,23 +222,39 @@ final class ColumnProfile {
   }
 
   /// Returns the value that a CSV cell stands for, which is a string unless it looks like another.
-  static JsonNode parse(String cell) {
+  ///
+  /// @param mark null for whichever reads the cell
+  static JsonNode parse(String cell, @Nullable DecimalMark mark) {
     String text = cell.strip();
     JsonNodeFactory nodes = JsonNodeFactory.instance;
-    try {
-      if (text.startsWith("[") || text.startsWith("{")) {
-        return ExactJson.DOUBLE.read(text);
-      } else if (text.equalsIgnoreCase("true") || text.equalsIgnoreCase("false")) {
-        return nodes.booleanNode(Boolean.parseBoolean(text));
-      } else if (INTEGER.matcher(text).matches()) {
-        return nodes.numberNode(Long.parseLong(text));
+    JsonNode value;
+    if (text.equalsIgnoreCase("true") || text.equalsIgnoreCase("false")) {
+      value = nodes.booleanNode(Boolean.parseBoolean(text));
+    } else if ((text.startsWith("[") || text.startsWith("{"))
+        && text.length() <= MAX_PARSED_CHARS) {
+      try {
+        value = ExactJson.LOSSLESS.read(text);
+      } catch (JacksonException e) {
+        value = text.startsWith("[") && text.endsWith("]") ? printedArray(text) : null;
       }
-      double real = REAL.matcher(text).matches() ? Double.parseDouble(text) : Double.NaN;
-      boolean underflows = real == 0 && NONZERO.matcher(text).lookingAt();
-      return Double.isFinite(real) && !underflows ? nodes.numberNode(real) : nodes.stringNode(cell);
-    } catch (JacksonException | NumberFormatException e) {
-      return nodes.stringNode(cell);
+    } else {
+      value = Objects.requireNonNullElse(mark, DecimalMark.POINT).read(text);
+      value = value == null && mark == null ? DecimalMark.COMMA.read(text) : value;
     }
+    return value == null ? nodes.stringNode(cell) : value;
+  }
+
+  /// Reads numbers that are separated by white space, as NumPy prints them, or returns null.
+  private static @Nullable JsonNode printedArray(String text) {
+    ArrayNode numbers = JsonNodeFactory.instance.arrayNode();
+    for (String element : text.substring(1, text.length() - 1).strip().split("\\s+", -1)) {
+      JsonNode number = element.contains(",") ? null : DecimalMark.POINT.read(element);
+      if (number == null) {
+        return null;
+      }
+      numbers.add(number);
+    }
+    return numbers;
   }
 
   /// Returns false if `value` is or contains an integer or a decimal that a `double` would round.
@@ -196,14 +262,13 @@ final class ColumnProfile {
     if (value.isArray()) {
       return value.valueStream().allMatch(ColumnProfile::fitsDouble);
     }
-    if (!value.isIntegralNumber() && !value.isBigDecimal()) {
-      return true;
+    if (value.isBigDecimal()) {
+      return ExactJson.lossless(value.decimalValue().stripTrailingZeros()).isDouble();
     }
-    double rounded = value.numberValue().doubleValue();
-    return Double.isFinite(rounded)
-        && (value.isIntegralNumber() ? new BigDecimal(rounded) : BigDecimal.valueOf(rounded))
-                .compareTo(value.decimalValue())
-            == 0;
+    double rounded = value.isIntegralNumber() ? value.numberValue().doubleValue() : 0;
+    return Math.abs(rounded) < 0x1p53
+        || (Double.isFinite(rounded)
+            && new BigDecimal(rounded).compareTo(value.decimalValue()) == 0);
   }
 
   private static Kind kindOf(JsonNode value) {
@@ -251,15 +316,10 @@ final class ColumnProfile {
   }
 
   /// Returns whether inference cannot have chosen `field`, so that only `--type` may change it.
-  static boolean isDeclared(FieldSchema field) {
+  private static boolean isDeclared(FieldSchema field) {
     return field.flags().partitionKey()
         || field.flags().clusteringKey()
         || NARROW_NUMBERS.contains(field.type());
-  }
-
-  /// Returns whether the values are CSV cells that a new field would hold as strings.
-  boolean hasTextCells() {
-    return isText && type().isString();
   }
 
   private boolean fitsList(DataType element) {
@@ -335,7 +395,7 @@ final class ColumnProfile {
   /// Returns where the first string is, if a few strings keep the column from being numeric.
   @Nullable String strayString() {
     int numbers = counts.getOrDefault(Kind.INTEGER, 0) + counts.getOrDefault(Kind.REAL, 0);
-    return 2 * numbers > values ? firstLocations.get(Kind.STRING) : null;
+    return 2 * numbers >= values ? firstLocations.get(Kind.STRING) : null;
   }
 
   /// Returns the location of a number that keeps a column with fractions from being Double, or

@@ -5,14 +5,17 @@ import java.io.ByteArrayInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.io.PushbackReader;
 import java.io.Reader;
 import java.nio.channels.Channels;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.charset.Charset;
 import java.nio.charset.CodingErrorAction;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
+import org.apache.commons.io.ByteOrderMark;
+import org.apache.commons.io.input.BOMInputStream;
 import org.jspecify.annotations.Nullable;
 
 /// A file's decompressed content. It counts the bytes that are read, and fails if too many of them
@@ -24,11 +27,18 @@ final class CountingInput extends FilterInputStream {
   /// row.
   static final char MALFORMED = '\uFFFE';
 
-  private static final char BYTE_ORDER_MARK = '\uFEFF';
+  /// A parser makes an object of each value, so a row of tiny ones would fill the heap.
+  private static final int MAX_ROW_SEPARATORS = 4_000_000;
+
+  /// Separators are counted only in rows of more than this size.
+  private static final int LONG_ROW_BYTES = 1 << 18;
 
   private final @Nullable SeekableByteChannel channel;
   private final long sizeBytes;
+  private Charset encoding = StandardCharsets.UTF_8;
+  private String separators = "";
   private long rowBytes;
+  private long rowSeparators;
 
   CountingInput(Path file) throws IOException {
     super(null);
@@ -48,27 +58,46 @@ final class CountingInput extends FilterInputStream {
     channel = null;
   }
 
-  /// Returns the text without a byte order mark.
-  Reader reader(Charset encoding) throws IOException {
-    PushbackReader reader =
-        new PushbackReader(
-            new InputStreamReader(
-                this,
-                encoding
-                    .newDecoder()
-                    .onMalformedInput(CodingErrorAction.REPLACE)
-                    .onUnmappableCharacter(CodingErrorAction.REPLACE)
-                    .replaceWith(String.valueOf(MALFORMED))));
-    int first = reader.read();
-    if (first >= 0 && first != BYTE_ORDER_MARK) {
-      reader.unread(first);
-    }
-    return reader;
+  /// Returns the text in the encoding of its byte order mark, else in `known`, else in UTF-8.
+  Reader reader(@Nullable Charset known) throws IOException {
+    BOMInputStream text =
+        BOMInputStream.builder()
+            .setInputStream(this)
+            .setByteOrderMarks(
+                ByteOrderMark.UTF_8,
+                ByteOrderMark.UTF_16LE,
+                ByteOrderMark.UTF_16BE,
+                ByteOrderMark.UTF_32LE,
+                ByteOrderMark.UTF_32BE)
+            .get();
+    encoding =
+        text.hasBOM()
+            ? Charset.forName(text.getBOMCharsetName())
+            : Objects.requireNonNullElse(known, encoding);
+    return new InputStreamReader(
+        text,
+        encoding
+            .newDecoder()
+            .onMalformedInput(CodingErrorAction.REPLACE)
+            .onUnmappableCharacter(CodingErrorAction.REPLACE)
+            .replaceWith(String.valueOf(MALFORMED)));
+  }
+
+  /// Returns the complaint about a [#MALFORMED] character from the [#reader].
+  String malformed() {
+    return "the text is not valid %s; name its encoding with --encoding, such as windows-1252"
+        .formatted(encoding);
+  }
+
+  /// Limits how often a row may have any of `characters`.
+  void limitSeparators(String characters) {
+    separators = characters;
   }
 
   /// Marks the beginning of a row.
   void beginRow() {
     rowBytes = 0;
+    rowSeparators = 0;
   }
 
   double fraction() {
@@ -92,6 +121,11 @@ final class CountingInput extends FilterInputStream {
     }
     int count = in.read(target, offset, length);
     rowBytes += Math.max(0, count);
+    for (int i = 0; i < count && rowBytes > LONG_ROW_BYTES; i++) {
+      if (separators.indexOf(target[offset + i]) >= 0 && ++rowSeparators > MAX_ROW_SEPARATORS) {
+        throw new IOException("the row has more than " + MAX_ROW_SEPARATORS + " separators");
+      }
+    }
     return count;
   }
 }

@@ -1,20 +1,20 @@
 package io.elanus.cli.source;
 
-import io.elanus.cli.client.CommandException;
 import io.elanus.cli.terminal.Terminal;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.CharBuffer;
-import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -28,7 +28,8 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /// Reads a CSV file. The separator is the comma, semicolon, tab or vertical bar that is most
-/// frequent in the first line below the [CsvPreamble]. An empty or missing value is null.
+/// frequent in the first line below the [CsvPreamble]. An empty value is null, and a row of only
+/// those is skipped.
 ///
 /// Not thread-safe.
 final class CsvFileReader implements FileReader {
@@ -36,8 +37,8 @@ final class CsvFileReader implements FileReader {
   private static final int HEADER_PROBE_ROWS = 100;
   private static final int HEADER_PROBE_CHARS = 4 << 20;
 
-  /// The server's limit on dynamic keys is far lower. This one keeps the search for names short.
-  private static final int MAX_COLUMNS = 10_000;
+  private static final Pattern TOTAL =
+      Pattern.compile("(?iu)((grand )?totals?|sum|summe|gesamt|итого|合计|总计|合計):?");
 
   /// Matches the start of HTML, XML, JSON, a Git LFS pointer or binary content.
   private static final Pattern OTHER_FORMAT =
@@ -50,9 +51,9 @@ final class CsvFileReader implements FileReader {
     }
   }
 
+  final char separator;
   private final Path file;
   private final ReadOptions options;
-  private final Charset encoding;
   private final Consumer<String> notes;
   private final int skippedLines;
   private final boolean suspectsQuotes;
@@ -60,37 +61,50 @@ final class CsvFileReader implements FileReader {
   private final CSVParser parser;
   private final Iterator<CSVRecord> records;
 
-  /// The rows that were read to recognize the header.
+  /// The rows that were read ahead, to recognize the header and the end.
   private final Deque<Line> probed = new ArrayDeque<>();
 
   /// The header, if lines that repeat it are skipped.
   private List<String> header = List.of();
 
   private @Nullable List<String> names;
-  private boolean hasShortRows;
+
+  /// The columns without a name, which a spreadsheet may only have added as padding.
+  private final Set<String> unnamed = new HashSet<>();
+
+  /// The numbers of values that a row may have. They differ if lines end with a delimiter.
+  private int minValues;
+
+  private int maxValues;
+
+  /// The number of the line that seems to continue the header, or 0.
+  private long unitsLine;
+
+  private List<String> previous = List.of();
   private long repeatedHeaders;
 
   /// Creates a reader that passes its guesses to `notes`.
-  CsvFileReader(Path file, ReadOptions options, Charset encoding, Consumer<String> notes)
-      throws IOException {
+  CsvFileReader(Path file, ReadOptions options, Consumer<String> notes) throws IOException {
     this.file = file;
     this.options = options;
-    this.encoding = encoding;
     this.notes = note -> notes.accept(file + ": " + note);
     this.input = new CountingInput(file);
-    BufferedReader text = new BufferedReader(input.reader(encoding));
+    BufferedReader text = new BufferedReader(input.reader(options.encoding()));
     if (options.delimiter() == null && OTHER_FORMAT.matcher(peek(text)).lookingAt()) {
       String start = Terminal.cell(firstLine(peek(text)));
       text.close();
       throw new IOException(
-          "expected CSV, but it starts with '" + start + "'; --delimiter reads it anyway");
+          "expected CSV, but it starts with '"
+              + start
+              + "'; --delimiter reads it anyway, and --encoding names UTF-16");
     }
     this.skippedLines =
         options.skippedLines() == null ? preambleLines(peek(text)) : options.skippedLines();
     for (int i = 0; i < skippedLines && text.readLine() != null; i++) {
       input.beginRow();
     }
-    char separator = separator(peek(text));
+    this.separator = separator(peek(text));
+    input.limitSeparators(String.valueOf(separator));
     if (options.delimiter() == null && separator != usualSeparator()) {
       this.notes.accept(
           "the delimiter is %s; --delimiter overrides that"
@@ -99,12 +113,28 @@ final class CsvFileReader implements FileReader {
     this.suspectsQuotes = separator == '\t' && options.quoted() == null;
     this.parser =
         format(separator)
+            .setIgnoreSurroundingSpaces(isSpaced(peek(text)))
             // Tells a quoted empty value, which is a row, from an empty line.
             .setNullString("")
             .setQuoteMode(QuoteMode.ALL_NON_NULL)
             .get()
             .parse(text);
     this.records = parser.iterator();
+  }
+
+  /// Returns whether a space follows each delimiter of the header, or of the rows. Elsewhere it may
+  /// belong to a value.
+  private boolean isSpaced(String start) {
+    Pattern tight = Pattern.compile(Pattern.quote(String.valueOf(separator)) + "(?! |$)");
+    List<String> lines =
+        start
+            .replaceAll("\"[^\"]*\"", "\"\"")
+            .lines()
+            .filter(line -> line.indexOf(separator) >= 0)
+            .toList();
+    return lines.stream().anyMatch(line -> line.contains(separator + " "))
+        && ((lines.getFirst().contains(separator + " ") && !tight.matcher(lines.getFirst()).find())
+            || (lines.size() > 2 && lines.stream().skip(1).noneMatch(tight.asPredicate())));
   }
 
   private int preambleLines(String start) {
@@ -151,13 +181,13 @@ final class CsvFileReader implements FileReader {
   }
 
   @Override
-  public @Nullable Row next() {
+  public @Nullable Row next() throws IOException {
     List<String> columns = names == null ? readHeader() : names;
     names = columns;
-    Line line = probed.isEmpty() ? nextLine() : probed.remove();
+    Line line = take();
     while (line != null && line.values.equals(header)) {
       repeatedHeaders++;
-      line = probed.isEmpty() ? nextLine() : probed.remove();
+      line = take();
     }
     if (line == null) {
       if (repeatedHeaders > 0) {
@@ -166,13 +196,6 @@ final class CsvFileReader implements FileReader {
       return null;
     }
     List<String> values = line.values;
-    if (values.size() < columns.size() && !hasShortRows) {
-      rejectIfCutOff(line);
-      hasShortRows = true;
-      notes.accept(
-          "line %d has only %d of %d values; missing values are null"
-              .formatted(line.number, values.size(), columns.size()));
-    }
     ObjectNode row = JsonNodeFactory.instance.objectNode();
     for (int i = 0; i < columns.size(); i++) {
       String value = i < values.size() ? values.get(i) : "";
@@ -182,40 +205,67 @@ final class CsvFileReader implements FileReader {
             line.number,
             "a quoted value seems to contain whole rows; add --quotes=no if quotes are ordinary characters in this file, or else --quotes=yes");
       }
-      row.put(columns.get(i), value.isEmpty() ? null : value);
-    }
-    return new Row(
-        row, file, line.number, line.size(), defectOf(values, columns.size()), /* isText= */ true);
-  }
-
-  /// Called for the first row that has too few values.
-  private void rejectIfCutOff(Line line) {
-    if (!options.rejectsTruncation() || !probed.isEmpty()) {
-      return;
-    }
-    Line following = nextLine();
-    try {
-      if (following != null) {
-        probed.add(following);
-      } else if (Truncation.endsWithinLine(file)) {
-        throw Row.invalid(
-            file,
-            line.number,
-            "the file seems to be cut off in this row; if it is complete, end it with a line break");
+      if (!value.isEmpty() || !unnamed.contains(columns.get(i))) {
+        row.put(columns.get(i), value.isEmpty() ? null : value);
       }
-    } catch (IOException e) {
-      throw CommandException.of(file, e);
     }
+    String defect = defectOf(line, columns.size());
+    previous = values;
+    return new Row(row, file, line.number, line.size(), defect, /* isText= */ true);
   }
 
-  private @Nullable String defectOf(List<String> values, int columns) {
-    if (values.stream().skip(columns).anyMatch(value -> !value.isEmpty())) {
-      return "the row has %d values, but the file has %d columns; try --delimiter, or --skip-lines if the file starts with a title or comments"
-          .formatted(values.size(), columns);
+  /// Returns the next line above the footer. Afterwards, [#probed] is empty only after the last
+  /// line.
+  private @Nullable Line take() {
+    int footer = Objects.requireNonNullElse(options.skippedFooter(), 0);
+    while (probed.size() < footer + 2 && probe()) {}
+    return probed.size() > footer ? probed.remove() : null;
+  }
+
+  private boolean probe() {
+    Line line = nextLine();
+    return line != null && probed.add(line);
+  }
+
+  private @Nullable String defectOf(Line line, int columns) throws IOException {
+    List<String> values = line.values;
+    if (values.stream().anyMatch(value -> value.indexOf(CountingInput.MALFORMED) >= 0)) {
+      return input.malformed();
+    } else if (values.size() < minValues && probed.isEmpty() && Truncation.endsWithinLine(file)) {
+      throw Row.invalid(
+          file,
+          line.number,
+          "the file seems to be cut off in this row; if it is complete, end it with a line break");
+    } else if (probed.isEmpty() && options.skippedFooter() == null && isFooter(values)) {
+      return "the last row looks like a total or a note; --skip-footer 1 omits it, and --skip-footer 0 keeps it";
+    } else if (values.size() < minValues && !options.fillsShortRows()) {
+      return countOf(values, columns)
+          + "quote values with a line break, or add --fill-short-rows if the others are null";
+    } else if (values.size() > maxValues
+        || values.stream().skip(columns).anyMatch(value -> !value.isEmpty())) {
+      return countOf(values, columns)
+          + "quote values with the delimiter, name every column, or try --delimiter, or --skip-lines for a title";
     }
-    return values.stream().anyMatch(value -> value.indexOf(CountingInput.MALFORMED) >= 0)
-        ? Row.malformed(encoding)
+    return line.number == unitsLine
+        ? "the row looks like units or a second header; --header yes keeps it as data"
         : null;
+  }
+
+  private static String countOf(List<String> values, int columns) {
+    return "the row has %s, but the file has %s; "
+        .formatted(Terminal.count(values.size(), "value"), Terminal.count(columns, "column"));
+  }
+
+  private boolean isFooter(List<String> values) {
+    List<String> filled = values.stream().filter(value -> !value.isBlank()).toList();
+    return filled.size() == 1
+        ? previous.size() > 1
+            && CsvHeader.isTyped(previous.getFirst())
+            && !values.getFirst().isBlank()
+            && !CsvHeader.isTyped(values.getFirst())
+        : !filled.isEmpty()
+            && TOTAL.matcher(filled.getFirst().strip()).matches()
+            && filled.stream().anyMatch(CsvHeader::isTyped);
   }
 
   /// Returns whether a value has as many tabs as its line breaks would bring if they ended rows.
@@ -231,14 +281,9 @@ final class CsvFileReader implements FileReader {
 
   /// Returns the names of the columns.
   private List<String> readHeader() {
-    long size = 0;
-    while (probed.size() < HEADER_PROBE_ROWS && size < HEADER_PROBE_CHARS) {
-      Line line = nextLine();
-      if (line == null) {
-        break;
-      }
-      probed.add(line);
-      size += line.size();
+    for (long size = 0;
+        probed.size() < HEADER_PROBE_ROWS && size < HEADER_PROBE_CHARS && probe(); ) {
+      size += probed.getLast().size();
     }
     if (probed.isEmpty()) {
       return List.of();
@@ -246,32 +291,37 @@ final class CsvFileReader implements FileReader {
     List<String> first = probed.element().values;
     List<List<String>> rows = probed.stream().skip(1).map(Line::values).toList();
     int widest = probed.stream().mapToInt(line -> line.values.size()).max().orElseThrow();
-    if (widest > MAX_COLUMNS) {
-      throw Row.invalid(file, 1, "a row has more than " + MAX_COLUMNS + " values");
-    }
-    // R's write.table has no header above the row names.
-    boolean lacksFirstName =
-        rows.size() > 1
-            && first.size() > 1
-            && rows.stream().allMatch(row -> row.size() == first.size() + 1)
-            && rows.stream().anyMatch(row -> !row.getLast().isEmpty());
-    List<String> aligned =
-        lacksFirstName ? Stream.concat(Stream.of(""), first.stream()).toList() : first;
-    if (!Objects.requireNonNullElseGet(
-        options.hasHeader(), () -> CsvHeader.isHeader(aligned, rows, notes))) {
-      return CsvHeader.names(List.of(), widest, notes);
+    if (widest > ColumnTypes.MAX_COLUMNS) {
+      throw Row.invalid(file, 1, "a row has more than " + ColumnTypes.MAX_COLUMNS + " values");
+    } else if (String.join("", first).indexOf(CountingInput.MALFORMED) >= 0) {
+      throw Row.invalid(file, probed.element().number, input.malformed());
+    } else if (!Objects.requireNonNullElseGet(
+        options.hasHeader(), () -> CsvHeader.isHeader(first, rows, notes))) {
+      minValues = options.fillsShortRows() ? widest : first.size();
+      maxValues = minValues;
+      return CsvHeader.names(List.of(), minValues, notes);
     }
     probed.remove();
-    if (lacksFirstName) {
-      notes.accept(
-          "each row has one more value than the header, so the first is taken for a row name; if values contain the delimiter, quote them");
+    if (options.hasHeader() == null
+        && !rows.isEmpty()
+        && CsvHeader.continuesHeader(first, rows.getFirst(), rows.subList(1, rows.size()))) {
+      unitsLine = probed.element().number;
     }
     // A row could equal a header with fewer names by chance.
     header = first.stream().filter(name -> !name.isEmpty()).count() > 1 ? first : List.of();
-    return CsvHeader.names(aligned, aligned.size(), notes);
+    List<String> columns = CsvHeader.names(first, first.size(), notes);
+    for (int i = 0; i < first.size(); i++) {
+      if (first.get(i).isBlank()) {
+        unnamed.add(columns.get(i));
+      } else {
+        minValues = i + 1;
+      }
+    }
+    maxValues = rows.stream().allMatch(row -> row.size() == widest) ? widest : first.size();
+    return columns;
   }
 
-  /// Skips empty lines, but counts them.
+  /// Skips empty lines and rows, but counts them.
   private @Nullable Line nextLine() {
     while (true) {
       long number = skippedLines + parser.getCurrentLineNumber() + 1;
@@ -291,7 +341,9 @@ final class CsvFileReader implements FileReader {
                     : ""));
       }
       CSVRecord record = records.next();
-      if (record.size() > 1 || record.get(0) != null) {
+      // A table of one column has `""` for a row without a value.
+      if (record.stream().anyMatch(value -> value != null && !value.isBlank())
+          || (record.size() == 1 && "".equals(record.get(0)))) {
         List<String> values = new ArrayList<>();
         record.forEach(value -> values.add(Objects.requireNonNullElse(value, "")));
         // Concatenated files keep their byte order marks.

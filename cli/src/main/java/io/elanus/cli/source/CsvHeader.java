@@ -11,9 +11,9 @@ import java.util.stream.IntStream;
 
 /// Tells the header of a CSV file from data, and derives distinct column names.
 final class CsvHeader {
-  private static final Pattern DATE = Pattern.compile("\\d{1,4}[-/]\\d{1,2}[-/]\\d{1,4}([ T].*)?");
-  private static final Predicate<String> YEAR =
-      Pattern.compile("(1[5-9]|20)\\d\\d").asMatchPredicate();
+  private static final Pattern DATE =
+      Pattern.compile("\\d{1,4}[-/.]\\d{1,2}[-/.]\\d{1,4}([ T].*)?");
+  static final Predicate<String> YEAR = Pattern.compile("(1[5-9]|20)\\d\\d").asMatchPredicate();
 
   private CsvHeader() {}
 
@@ -22,7 +22,7 @@ final class CsvHeader {
   static boolean isHeader(List<String> first, List<List<String>> rows, Consumer<String> notes) {
     List<String> typed = new ArrayList<>();
     boolean recurs = false;
-    boolean hasWordAboveValues = hasWordAboveValues(first, rows);
+    boolean hasWordAboveValues = wordsAboveValues(first, rows) > 0;
     boolean hasYearAboveValues = false;
     for (int i = 0; i < first.size(); i++) {
       String cell = first.get(i);
@@ -57,12 +57,23 @@ final class CsvHeader {
     return isHeader;
   }
 
-  /// Returns whether `first` has a word above a column of numbers or dates.
-  static boolean hasWordAboveValues(List<String> first, List<List<String>> rows) {
+  /// Returns whether `second`, the row below `header`, rather has units or further names than data.
+  static boolean continuesHeader(
+      List<String> header, List<String> second, List<List<String>> rows) {
+    boolean hasGapOrUnit =
+        header.contains("") || second.stream().anyMatch(cell -> cell.matches("|[(\\[].*[)\\]]"));
+    return rows.size() > 1
+        && second.stream().noneMatch(CsvHeader::isTyped)
+        && wordsAboveValues(second, rows) > (hasGapOrUnit ? 0 : 1);
+  }
+
+  /// Returns the number of words that `first` has above columns of numbers or dates.
+  static long wordsAboveValues(List<String> first, List<List<String>> rows) {
     return IntStream.range(0, first.size())
         .filter(i -> !isMissing(first.get(i)) && !isTyped(first.get(i)))
         .mapToObj(i -> column(rows, i, first))
-        .anyMatch(column -> !column.isEmpty() && column.stream().allMatch(CsvHeader::isTyped));
+        .filter(column -> !column.isEmpty() && column.stream().allMatch(CsvHeader::isTyped))
+        .count();
   }
 
   private static List<String> column(List<List<String>> rows, int index, List<String> first) {
@@ -76,8 +87,8 @@ final class CsvHeader {
     return ColumnProfile.isNullMarker(cell) || cell.equals("?");
   }
 
-  private static boolean isTyped(String cell) {
-    return !ColumnProfile.parse(cell).isString() || DATE.matcher(cell).matches();
+  static boolean isTyped(String cell) {
+    return !ColumnProfile.parse(cell, /* mark= */ null).isString() || DATE.matcher(cell).matches();
   }
 
   /// Returns whether the cells are the distinct years or dates that head a wide table.
@@ -104,10 +115,9 @@ final class CsvHeader {
               .filter(each -> taken.add(RowConverter.fieldName(each)))
               .findFirst()
               .orElseThrow();
-      if (!header.isEmpty() && !name.equals(original)) {
+      if (!original.isBlank() && !name.equals(original)) {
         notes.accept(
-            "column %d is named '%s', because its header is %s"
-                .formatted(i + 1, name, original.isBlank() ? "empty" : "repeated"));
+            "column %d is named '%s', because its header is repeated".formatted(i + 1, name));
       }
       names.add(name);
     }

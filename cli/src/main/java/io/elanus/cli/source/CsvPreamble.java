@@ -2,11 +2,11 @@ package io.elanus.cli.source;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.commons.csv.CSVFormat;
 import org.apache.commons.csv.CSVParser;
 import org.apache.commons.csv.CSVRecord;
@@ -22,8 +22,6 @@ final class CsvPreamble {
   private static final Predicate<String> COMMENT =
       Pattern.compile("^(#(?![,;|])|sep=.$)").asPredicate();
 
-  private static final Pattern PADDING = Pattern.compile("(?<![,;\\t|])[,;\\t|]++$");
-
   private CsvPreamble() {}
 
   /// Returns the number of lines above the table.
@@ -31,7 +29,7 @@ final class CsvPreamble {
   /// @param start the beginning of the file
   /// @param formats gives the format of a table that starts with a given line
   static int lineCount(String start, Function<String, CSVFormat> formats) {
-    List<String> lines = withoutPadding(start.lines().toList());
+    List<String> lines = start.lines().toList();
     int titles = 0;
     for (int i = 0; i < lines.size() && i <= MAX_COMMENT_LINES && titles <= MAX_TITLE_LINES; i++) {
       String line = lines.get(i);
@@ -40,8 +38,13 @@ final class CsvPreamble {
       }
       CSVFormat format = formats.apply(line);
       List<List<String>> rows = parse(String.join("\n", lines.subList(i, lines.size())), format);
-      int width = rows.isEmpty() ? 0 : rows.getFirst().size();
-      if (rows.size() > 1 && width > 1 && rows.stream().allMatch(row -> row.size() == width)) {
+      List<String> first = rows.isEmpty() ? List.of() : rows.getFirst();
+      long fullest = rows.stream().mapToLong(CsvPreamble::filled).max().orElse(0);
+      // A spreadsheet pads a title with delimiters.
+      if (rows.size() > 1
+          && first.size() > 1
+          && !isTitle(filled(first), fullest)
+          && rows.stream().allMatch(row -> row.size() == first.size() || filled(row) == 0)) {
         return isPreamble(lines.subList(0, i), rows, format) ? i : 0;
       }
       titles += COMMENT.test(line) ? 0 : 1;
@@ -49,39 +52,37 @@ final class CsvPreamble {
     return 0;
   }
 
-  /// A spreadsheet pads a title with delimiters. That is told from a sparse row only by an empty
-  /// row below it.
-  private static List<String> withoutPadding(List<String> lines) {
-    List<String> result = new ArrayList<>(lines);
-    for (int i = 0; i < Math.min(lines.size(), MAX_TITLE_LINES); i++) {
-      if (PADDING.matcher(lines.get(i)).matches()) {
-        result.subList(0, i + 1).replaceAll(line -> PADDING.matcher(line).replaceFirst(""));
-      }
-    }
-    return result;
+  private static long filled(List<String> cells) {
+    return cells.stream().filter(cell -> !cell.isBlank()).count();
+  }
+
+  private static boolean isTitle(long values, long names) {
+    return values < names && (values <= 1 || 2 * values < names);
   }
 
   private static boolean isPreamble(List<String> lines, List<List<String>> rows, CSVFormat format) {
     List<String> header = rows.getFirst();
-    List<String> filled = lines.stream().filter(line -> !line.isBlank()).toList();
-    long names = header.stream().filter(name -> !name.isEmpty()).count();
-    if (filled.isEmpty()
-        || width(filled.getFirst(), format) == header.size()
-        || !filled.stream()
-            .allMatch(line -> COMMENT.test(line) || 2L * width(line, format) < names)) {
-      return false;
+    List<String> last = List.of();
+    boolean hasText = false;
+    for (String line : lines) {
+      // A line that ends within quotes is part of a row.
+      last = line.isBlank() ? List.of() : parse(line, format).stream().findFirst().orElse(header);
+      if (COMMENT.test(line)
+          ? (!hasText && filled(last) == header.size())
+          : !isTitle(filled(last), filled(header))) {
+        return false;
+      }
+      hasText |= filled(last) > 0;
     }
     // Otherwise the last line may be a header that has fewer or more names than the rows need.
-    String last = lines.getLast();
-    return last.isBlank()
-        || last.startsWith("sep=")
-        || (COMMENT.test(last) && width(last, format) == 1)
-        || CsvHeader.hasWordAboveValues(header, rows.subList(1, rows.size()));
-  }
-
-  /// A line that ends within quotes is part of a row of any width.
-  private static int width(String line, CSVFormat format) {
-    return parse(line, format).stream().mapToInt(List::size).findFirst().orElse(Integer.MAX_VALUE);
+    return hasText
+        && (filled(last) == 0
+            || lines.getLast().startsWith("sep=")
+            || (COMMENT.test(lines.getLast()) && filled(last) == 1)
+            || CsvHeader.wordsAboveValues(header, rows.subList(1, rows.size())) > 0
+            || (last.size() == header.size()
+                && !last.getFirst().isBlank()
+                && Stream.concat(last.stream(), header.stream()).noneMatch(CsvHeader::isTyped)));
   }
 
   /// Returns the first rows, or none if they have a syntax error.

@@ -178,7 +178,7 @@ public final class DerivedFields implements AutoCloseable {
         .forEachEntry((column, value) ->
             addWords(
                 row.isText() && value.isString() && !isStringColumn.test(column)
-                    ? ColumnProfile.parse(value.stringValue())
+                    ? ColumnProfile.parse(value.stringValue(), /* mark= */ null)
                     : value,
                 words));
     return JsonNodeFactory.instance.stringNode(String.join("\n", words).strip());

@@ -3,14 +3,17 @@ package io.elanus.cli.source;
 import io.elanus.cli.source.Sections.Syntax;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.Reader;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.commons.io.IOUtils;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
@@ -30,17 +33,23 @@ final class Documents implements AutoCloseable {
   /// Formats in which even a document without text has bytes.
   private static final Pattern NEVER_EMPTY = Pattern.compile("(?i)\\.(doc|xls|msg|ipynb|gz|zst)$");
 
-  private static final Pattern DECLARED_ENCODING =
+  private static final Pattern XML_ENCODING =
+      Pattern.compile("\\A<\\?xml[^<>]*encoding\\s*=[\\s\"']*([\\w-]+)");
+  private static final Pattern HTML_ENCODING =
       Pattern.compile("(?i)(?:<meta[^<>]*charset|<\\?xml[^<>]*encoding)\\s*=[\\s\"']*([\\w-]+)");
+  private static final Pattern SCRIPT_ENCODING =
+      Pattern.compile("\\A(?:.*\\R)?#.*coding[:=] *([\\w-]+)");
   private static final Set<String> IMAGES = Set.of("svg", "eps", "ps", "ai", "xpm");
   private static final Set<String> MARKDOWN = Set.of("md", "markdown", "mdx", "qmd", "rmd");
   private static final Set<String> UNDERLINED = Set.of("rst", "rest", "txt");
 
   private final TextExtractor extractor = new TextExtractor();
   private final boolean allowsSecrets;
+  private final @Nullable Charset chosenEncoding;
 
-  Documents(boolean allowsSecrets) {
+  Documents(boolean allowsSecrets, @Nullable Charset chosenEncoding) {
     this.allowsSecrets = allowsSecrets;
+    this.chosenEncoding = chosenEncoding;
   }
 
   /// Returns why `file` is not read as a document, or null if it is.
@@ -54,14 +63,13 @@ final class Documents implements AutoCloseable {
       return extractor.isInstalled() ? null : SkippedFiles.NEEDS_EXTRA;
     }
     try (CountingInput in = new CountingInput(file)) {
-      String start = new String(in.readNBytes(PROBE_BYTES), StandardCharsets.ISO_8859_1);
+      String start = pieceOf(in.reader(chosenEncoding));
       // Terminal logs have backspaces and escapes.
       long controls =
           start.chars().filter(each -> each < '\b' || (each > '\r' && each < '\033')).count();
       if (start.isEmpty()) {
         return "empty";
-      } else if (start.startsWith("%PDF-")
-          || (200 * controls > start.length() && !Encodings.isUtf16(start))) {
+      } else if (start.startsWith("%PDF-") || 200 * controls > start.length()) {
         return SkippedFiles.BINARY;
       } else if (!isNamed && IMAGES.contains(Format.extension(file))) {
         return "image";
@@ -73,26 +81,38 @@ final class Documents implements AutoCloseable {
   /// Reads the whole file, which also finds a corrupt archive before any of its rows is written.
   private @Nullable String obstacleInText(Path file, boolean isNamed) throws IOException {
     try (CountingInput in = new CountingInput(file)) {
-      byte[] piece = in.readNBytes(PROBE_BYTES);
+      Reader reader = in.reader(encodingOf(file));
+      String piece = pieceOf(reader);
       // Manuals quote the header of a key.
-      boolean hasKey =
-          !MARKDOWN.contains(Format.extension(file))
-              && Secrets.hasKeyHeader(new String(piece, StandardCharsets.ISO_8859_1));
-      long sizeBytes = 0;
+      boolean hasKey = !MARKDOWN.contains(Format.extension(file)) && Secrets.hasKeyHeader(piece);
+      boolean isMalformed = false;
+      long chars = 0;
       String overlap = "";
-      for (; piece.length > 0; piece = in.readNBytes(PROBE_BYTES)) {
-        sizeBytes += piece.length;
-        if (!isNamed && sizeBytes > FileReader.MAX_ROW_BYTES) {
+      for (; !piece.isEmpty(); piece = pieceOf(reader)) {
+        chars += piece.length();
+        if (!isNamed && chars > FileReader.MAX_ROW_BYTES) {
           return SkippedFiles.TOO_LARGE;
         }
-        // Without its NUL bytes, UTF-16 matches too.
-        String text = overlap + new String(piece, StandardCharsets.ISO_8859_1).replace("\0", "");
-        hasKey |= Secrets.containsKey(text);
+        // Without its NUL bytes, appended UTF-16 matches too.
+        String text = overlap + piece.replace("\0", "");
+        hasKey |= Secrets.containsKey(text) || Secrets.containsCredential(file, text);
+        isMalformed |= piece.indexOf(CountingInput.MALFORMED) >= 0;
         overlap = text.substring(Math.max(0, text.length() - Secrets.OVERLAP_CHARS));
         in.beginRow();
       }
-      return hasKey && !allowsSecrets ? SkippedFiles.PRIVATE_KEY : null;
+      if (hasKey && !allowsSecrets) {
+        return SkippedFiles.PRIVATE_KEY;
+      } else if (isMalformed) {
+        throw new IOException(in.malformed());
+      }
+      return null;
     }
+  }
+
+  /// Returns the next characters, or the empty string at the end.
+  static String pieceOf(Reader reader) throws IOException {
+    char[] piece = new char[PROBE_BYTES];
+    return new String(piece, 0, IOUtils.read(reader, piece));
   }
 
   /// Some of the extensions are also used for plain text.
@@ -105,49 +125,51 @@ final class Documents implements AutoCloseable {
   }
 
   private static String startOf(Path file) throws IOException {
-    try (InputStream in = Files.newInputStream(file)) {
+    try (InputStream in = new CountingInput(file)) {
       return new String(in.readNBytes(PROBE_BYTES), StandardCharsets.ISO_8859_1);
     }
   }
 
-  private static Charset encodingOfHtml(Path file, Consumer<String> notes) throws IOException {
-    Matcher declared = DECLARED_ENCODING.matcher(startOf(file));
-    // Browsers read ISO-8859-1 as its superset.
-    Charset known =
-        declared.find()
-            ? Charset.forName(
-                declared.group(1).replaceFirst("(?i)^iso-8859-1$", "windows-1252"),
-                /* fallback= */ null)
-            : null;
-    return known == null ? Encodings.detect(file, notes) : known;
+  /// Returns the encoding of a text without a byte order mark.
+  private Charset encodingOf(Path file) throws IOException {
+    Pattern declaration =
+        switch (Format.extension(file)) {
+          case "html", "htm", "xhtml", "xhtm" -> HTML_ENCODING;
+          case "py", "rb" -> SCRIPT_ENCODING;
+          default -> XML_ENCODING;
+        };
+    Matcher declared = declaration.matcher(startOf(file));
+    // Like a browser, take ISO-8859-1 for its superset, and disbelieve UTF-16 that reads as ASCII.
+    String name =
+        declared.find() && !declared.group(1).matches("(?i)utf-?(16|32).*")
+            ? declared.group(1).replaceFirst("(?i)^(iso-8859-1|latin-?1)$", "windows-1252")
+            : "UTF-8";
+    return Objects.requireNonNullElse(
+        chosenEncoding, Charset.forName(name, StandardCharsets.UTF_8));
   }
 
   /// Opens a file that has no [#obstacle], with `name` as the path in its rows.
-  FileReader open(Path file, String name, @Nullable Charset encoding, Consumer<String> notes)
-      throws IOException {
+  FileReader open(Path file, String name, Consumer<String> notes) throws IOException {
     boolean isOffice = isOffice(file);
     boolean isNotebook = Format.extension(file).equals("ipynb");
     if (isOffice
         || isNotebook
         || (HTML.matcher(file.toString()).find() && extractor.isInstalled())) {
-      Charset ofHtml =
-          isOffice || isNotebook
-              ? StandardCharsets.UTF_8
-              : encoding == null ? encodingOfHtml(file, notes) : encoding;
       if (isOffice && Truncation.isCutOff(file)) {
         throw new IOException("its end is missing");
       }
-      byte[] text = isNotebook ? cellsOf(file) : extractor.textOf(file, ofHtml);
+      byte[] text = isNotebook ? cellsOf(file) : extractor.textOf(file, encodingOf(file));
       Syntax syntax = isOffice ? Syntax.EXTRACTED : isNotebook ? Syntax.PLAIN : Syntax.HTML;
       String content =
           Sections.MARK.matcher(new String(text, StandardCharsets.UTF_8)).replaceAll("");
       if (content.chars().filter(each -> each == '\f').count() > MAX_PAGES) {
         throw new IOException("it has more than " + MAX_PAGES + " pages");
-      } else if (!allowsSecrets && Secrets.containsKey(content)) {
+      } else if (!allowsSecrets
+          && (Secrets.containsKey(content) || Secrets.containsCredential(file, content))) {
         throw new Secrets.PrivateKeyException();
       } else if (!content.isBlank()) {
         return new PassageReader(
-            file, name, new CountingInput(text), /* encoding= */ null, new Sections(syntax), notes);
+            file, name, new CountingInput(text), /* encoding= */ null, new Sections(syntax));
       } else if (isOffice || isNotebook) {
         throw new IOException("it has no text; text in images is not recognized");
       }
@@ -155,14 +177,13 @@ final class Documents implements AutoCloseable {
     } else if (HTML.matcher(file.toString()).find()) {
       notes.accept("HTML is read with its markup, which the documents extra would remove");
     }
-    Charset known = encoding == null ? Encodings.detect(file, notes) : encoding;
     String extension = Format.extension(file);
     Syntax syntax =
         MARKDOWN.contains(extension)
             ? Syntax.MARKDOWN
             : UNDERLINED.contains(extension) ? Syntax.UNDERLINED : Syntax.PLAIN;
     return new PassageReader(
-        file, name, new CountingInput(file), known, new Sections(syntax), notes);
+        file, name, new CountingInput(file), encodingOf(file), new Sections(syntax));
   }
 
   /// Returns the sources of a Jupyter notebook's cells as pages.

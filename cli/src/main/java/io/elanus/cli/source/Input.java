@@ -6,7 +6,7 @@ import io.elanus.cli.terminal.Terminal;
 import java.io.File;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.nio.charset.Charset;
+import java.io.Reader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -15,6 +15,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -29,6 +30,8 @@ import tools.jackson.databind.node.ObjectNode;
 /// Not thread-safe. Methods throw [CommandException].
 public final class Input implements AutoCloseable {
   private static final int MAX_NOTES = 50;
+  private static final int MAX_SAMPLE_ROWS = 20_000;
+  private static final long MAX_SAMPLE_BYTES = 32 << 20;
 
   private static final String METADATA = "(dataset[-_](infos?|metadata)|datapackage)\\.json";
 
@@ -42,6 +45,9 @@ public final class Input implements AutoCloseable {
   /// A table, or a document if it has no `format`.
   private record Entry(Path file, @Nullable Format format, long sizeBytes) {}
 
+  /// The number of valid `rows` at the start of the input, and whether more may follow.
+  record Sample(int rows, boolean isPartial) {}
+
   private final Path root;
   private final ReadOptions options;
   private final Selection selection;
@@ -54,13 +60,17 @@ public final class Input implements AutoCloseable {
   private final Set<Path> unreadable = new HashSet<>();
   private final Set<String> omitted = new HashSet<>();
   private final List<Entry> entries = new ArrayList<>();
+  private @Nullable ColumnTypes types;
+
+  /// Whether semicolons separate the values of a file that has been opened.
+  boolean hasSemicolons;
 
   private Input(Path root, ReadOptions options, Selection selection, Consumer<String> notes) {
     this.root = root;
     this.options = options;
     this.selection = selection;
     this.notes = notes;
-    this.documents = new Documents(selection.allowsSecrets());
+    this.documents = new Documents(selection.allowsSecrets(), options.encoding());
   }
 
   /// Finds the files at `path`.
@@ -113,7 +123,7 @@ public final class Input implements AutoCloseable {
                   ? (mayBeCsv ? "; --as tables reads it as CSV" : "")
                   : "; --as tables reads only the CSV, JSON and Parquet files, by columns"));
     } else {
-      entries.addAll(tables);
+      tables.stream().filter(this::hasValidEncoding).forEach(entries::add);
       tables.stream()
           .filter(table -> table.sizeBytes == 0)
           .forEach(table -> note(table.file + " is empty"));
@@ -160,13 +170,37 @@ public final class Input implements AutoCloseable {
     }
   }
 
+  /// A single table is not read in advance, and reports the line instead.
+  private boolean hasValidEncoding(Entry table) {
+    if (table.format == Format.PARQUET || table.file.equals(root)) {
+      return true;
+    }
+    try (CountingInput in = new CountingInput(table.file)) {
+      Reader text = in.reader(options.encoding());
+      for (String piece = Documents.pieceOf(text);
+          !piece.isEmpty();
+          piece = Documents.pieceOf(text)) {
+        if (piece.indexOf(CountingInput.MALFORMED) >= 0) {
+          skip(table, new IOException(in.malformed()));
+          // The rows of a table do not name their file.
+          skipped.inaccessibleDirectory = table.file + " cannot be parsed";
+          return false;
+        }
+        in.beginRow();
+      }
+      return true;
+    } catch (IOException e) {
+      throw CommandException.of(table.file, e);
+    }
+  }
+
   private void skipSecret(Path file, String reason) {
     String message =
         "%s: %s; --allow-secrets imports it"
             .formatted(
                 Terminal.cell(file.toString(), 500),
                 reason.equals(SkippedFiles.PRIVATE_KEY)
-                    ? "it contains a private key"
+                    ? "it contains a private key or a credential"
                     : "files of this name hold credentials");
     if (file.equals(root)) {
       throw new CommandException(message);
@@ -191,9 +225,10 @@ public final class Input implements AutoCloseable {
   private void checkOptions() {
     if (options.needsCsv() && !has(Format.CSV)) {
       throw new CommandException(
-          "--delimiter, --quotes, --header and --skip-lines apply only to CSV files");
-    } else if (options.encoding() != null && !has(Format.CSV) && passageColumn() == null) {
-      throw new CommandException("--encoding applies only to CSV and text files");
+          "--delimiter, --quotes, --header, --skip-lines, --skip-footer, --fill-short-rows and --decimal apply only to CSV files");
+    } else if (options.encoding() != null
+        && entries.stream().allMatch(entry -> entry.format == Format.PARQUET)) {
+      throw new CommandException("--encoding does not apply to Parquet files");
     } else if (selection.rows() != null && !has(Format.JSON)) {
       throw new CommandException("--rows applies only to JSON files");
     } else if ((selection.requiresNulls() || !selection.expected().isEmpty()) && !isPlainTable()) {
@@ -240,7 +275,7 @@ public final class Input implements AutoCloseable {
   /// @param path the row's path if it is a passage, or null if its file is unknown
   public @Nullable String inaccessibleSourceOf(@Nullable String path) {
     if (path == null) {
-      return skipped.inaccessibleDirectory; // A table that cannot be read fails the import.
+      return skipped.inaccessibleDirectory; // Or a table in another encoding.
     }
     Path source = SkippedFiles.realPath(root).resolve(path);
     while (source != null && !skipped.inaccessible.containsKey(source)) {
@@ -256,15 +291,28 @@ public final class Input implements AutoCloseable {
 
   /// Returns the collection that the first file was exported from, or null if it is no export.
   public @Nullable CollectionDefinition exportedCollection() {
-    Entry first = entries.getFirst();
-    if (first.format != Format.PARQUET) {
+    String definition = metadata(entries.getFirst(), CollectionDefinition.METADATA_KEY);
+    return definition == null ? null : CollectionDefinition.decode(definition);
+  }
+
+  /// Returns the earliest time, in epoch milliseconds, at which all rows of an exported file
+  /// expire.
+  public OptionalLong expiryMs() {
+    return entries.stream()
+        .map(entry -> metadata(entry, CollectionDefinition.EXPIRY_KEY))
+        .filter(time -> time != null && time.matches("\\d{1,18}"))
+        .mapToLong(Long::parseLong)
+        .min();
+  }
+
+  private static @Nullable String metadata(Entry entry, String key) {
+    if (entry.format != Format.PARQUET) {
       return null;
     }
-    try (ParquetFileReader reader = new ParquetFileReader(first.file, _ -> true)) {
-      String definition = reader.metadata(CollectionDefinition.METADATA_KEY);
-      return definition == null ? null : CollectionDefinition.decode(definition);
+    try (ParquetFileReader reader = new ParquetFileReader(entry.file, _ -> true)) {
+      return reader.metadata(key);
     } catch (IOException e) {
-      throw CommandException.of(first.file, e);
+      throw CommandException.of(entry.file, e);
     }
   }
 
@@ -274,8 +322,35 @@ public final class Input implements AutoCloseable {
     }
   }
 
-  private Charset encodingOf(Path file) throws IOException {
-    return options.encoding() == null ? Encodings.detect(file, this::note) : options.encoding();
+  /// Reads the sample on the first call.
+  ColumnTypes types() {
+    types = types == null ? new ColumnTypes(this, options.decimalMark()) : types;
+    return types;
+  }
+
+  /// Passes the first rows to `action`. Those with a defect may have their values in the wrong
+  /// columns, and are left out.
+  Sample sample(Consumer<Row> action) {
+    int count = 0;
+    long bytes = 0;
+    CommandException defect = null;
+    try (Cursor cursor = open()) {
+      for (Row row = cursor.next(); row != null; row = cursor.next()) {
+        if (row.defect() != null) {
+          defect = defect == null ? row.invalid(row.defect()) : defect;
+          continue;
+        }
+        action.accept(row);
+        bytes += row.sizeBytes();
+        if (++count == MAX_SAMPLE_ROWS || bytes > MAX_SAMPLE_BYTES) {
+          return new Sample(count, /* isPartial= */ true);
+        }
+      }
+    }
+    if (count == 0 && defect != null) {
+      throw defect;
+    }
+    return new Sample(count, /* isPartial= */ false);
   }
 
   private boolean omits(String column) {
@@ -392,7 +467,6 @@ public final class Input implements AutoCloseable {
             : documents.open(
                 entry.file,
                 String.valueOf(name).replace(File.separatorChar, '/'),
-                options.encoding(),
                 Input.this::note);
       } catch (Secrets.PrivateKeyException _) {
         skipSecret(entry.file, SkippedFiles.PRIVATE_KEY);
@@ -405,10 +479,18 @@ public final class Input implements AutoCloseable {
 
     private @Nullable FileReader open(Entry entry) throws IOException {
       return switch (entry.format) {
-        case CSV ->
-            new CsvFileReader(entry.file, options, encodingOf(entry.file), Input.this::note);
+        case CSV -> {
+          CsvFileReader csv = new CsvFileReader(entry.file, options, Input.this::note);
+          hasSemicolons |= csv.separator == ';';
+          yield csv;
+        }
         case JSON ->
-            new JsonFileReader(entry.file, selection.rows(), entries.size() == 1, Input.this::note);
+            new JsonFileReader(
+                entry.file,
+                selection.rows(),
+                options.encoding(),
+                entries.size() == 1,
+                Input.this::note);
         case PARQUET -> new ParquetFileReader(entry.file, Input.this::omits);
         case null -> openDocument(entry);
       };

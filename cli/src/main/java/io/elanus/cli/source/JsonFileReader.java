@@ -3,6 +3,7 @@ package io.elanus.cli.source;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.common.ingest.ExactJson;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Iterator;
@@ -14,6 +15,7 @@ import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonPointer;
 import tools.jackson.core.JsonToken;
 import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.TokenStreamLocation;
 import tools.jackson.core.exc.JacksonIOException;
 import tools.jackson.core.json.JsonReadFeature;
 import tools.jackson.databind.JsonNode;
@@ -42,6 +44,7 @@ final class JsonFileReader implements FileReader {
   private final Consumer<String> notes;
   private final @Nullable String chosen;
   private final boolean isAlone;
+  private final boolean isRecoded;
   private final boolean isLines;
   private Iterator<JsonNode> unwrapped = Collections.emptyIterator();
   private String scalarColumn = "value";
@@ -57,17 +60,26 @@ final class JsonFileReader implements FileReader {
   /// Creates a reader that passes its guesses to `notes`.
   ///
   /// @param chosen see [Selection#rows]
+  /// @param encoding null for those of JSON
   /// @param isAlone whether the input has no other file, each of which might be one record
-  JsonFileReader(Path file, @Nullable String chosen, boolean isAlone, Consumer<String> notes)
+  JsonFileReader(
+      Path file,
+      @Nullable String chosen,
+      @Nullable Charset encoding,
+      boolean isAlone,
+      Consumer<String> notes)
       throws IOException {
     this.file = file;
     this.chosen = chosen;
     this.isAlone = isAlone;
+    this.isRecoded = encoding != null;
     this.isLines = !Format.extension(file).matches("(geo)?json");
     this.notes = note -> notes.accept(file + ": " + note);
     this.input = new CountingInput(file);
+    input.limitSeparators(",:[{");
     try {
-      this.parser = JSON.createParser(input);
+      this.parser =
+          encoding == null ? JSON.createParser(input) : JSON.createParser(input.reader(encoding));
     } catch (JacksonException e) {
       input.close();
       throw new IOException(e.getOriginalMessage(), e);
@@ -105,7 +117,9 @@ final class JsonFileReader implements FileReader {
                   + (inArray || isLines
                       ? ""
                       : "; if the rows are in an array, name it, as in --rows " + array)
-              : "malformed JSON: " + e.getOriginalMessage());
+              : e.getOriginalMessage().contains("UTF-8")
+                  ? input.malformed()
+                  : "malformed JSON: " + e.getOriginalMessage());
     }
   }
 
@@ -122,14 +136,19 @@ final class JsonFileReader implements FileReader {
   private Row readList() {
     ArrayNode values = JSON.createArrayNode();
     for (; !parser.hasToken(JsonToken.END_ARRAY); parser.nextToken()) {
-      values.add(ExactJson.DOUBLE.read(parser));
+      values.add(ExactJson.LOSSLESS.read(parser));
     }
     return rowOf(values, values.toString().length());
   }
 
   private Row readRow() {
-    long start = parser.currentTokenLocation().getByteOffset();
-    return rowOf(ExactJson.DOUBLE.read(parser), parser.currentLocation().getByteOffset() - start);
+    long start = offsetOf(parser.currentTokenLocation());
+    return rowOf(ExactJson.LOSSLESS.read(parser), offsetOf(parser.currentLocation()) - start);
+  }
+
+  /// Only UTF-8 is parsed as bytes.
+  private static long offsetOf(TokenStreamLocation location) {
+    return Math.max(location.getByteOffset(), location.getCharOffset());
   }
 
   /// Starts a top-level value, and returns it if it is a row itself.
@@ -221,7 +240,7 @@ final class JsonFileReader implements FileReader {
     scalarColumn = pointer.matches() ? scalarColumn : pointer.last().getMatchingProperty();
     inArray = parser.hasToken(JsonToken.START_ARRAY);
     if (!inArray) {
-      unwrapped = JsonLayout.rowsOf(ExactJson.DOUBLE.read(parser)).iterator();
+      unwrapped = JsonLayout.rowsOf(ExactJson.LOSSLESS.read(parser)).iterator();
       skipToRoot();
     }
   }
@@ -252,7 +271,9 @@ final class JsonFileReader implements FileReader {
             : value.isArray()
                 ? JsonLayout.named(value, JSON.missingNode())
                 : JSON.createObjectNode().set(scalarColumn, value);
-    return new Row(values, file, line, sizeBytes);
+    boolean isMalformed = isRecoded && values.toString().indexOf(CountingInput.MALFORMED) >= 0;
+    return new Row(
+        values, file, line, sizeBytes, isMalformed ? input.malformed() : null, /* isText= */ false);
   }
 
   @Override

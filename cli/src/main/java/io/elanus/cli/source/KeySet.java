@@ -41,7 +41,10 @@ public final class KeySet {
   }
 
   public boolean contains(Column keys, int row) {
-    long key = valueOf(keys, row);
+    return contains(valueOf(keys, row));
+  }
+
+  boolean contains(long key) {
     return key == 0 ? hasZero : slots.getAtIndex(JAVA_LONG, find(key)) == key;
   }
 

@@ -4,9 +4,7 @@ import io.elanus.cli.source.Sections.Passage;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
@@ -23,32 +21,24 @@ final class PassageReader implements FileReader {
 
   private final Path file;
   private final String name;
-  private final @Nullable Charset encoding;
+  private final boolean isExtracted;
   private final CountingInput input;
   private final BufferedReader lines;
   private final Sections passages;
-  private final Consumer<String> notes;
   private boolean hasEnded;
 
   /// Creates a reader whose rows have the `path` `name`.
   ///
   /// @param encoding null for extracted text, in which a line with a form feed starts a page
   PassageReader(
-      Path file,
-      String name,
-      CountingInput input,
-      @Nullable Charset encoding,
-      Sections passages,
-      Consumer<String> notes)
+      Path file, String name, CountingInput input, @Nullable Charset encoding, Sections passages)
       throws IOException {
     this.file = file;
     this.name = name;
-    this.encoding = encoding;
-    this.notes = notes;
+    this.isExtracted = encoding == null;
     this.passages = passages;
     this.input = input;
-    this.lines =
-        new BufferedReader(input.reader(encoding == null ? StandardCharsets.UTF_8 : encoding));
+    this.lines = new BufferedReader(input.reader(encoding));
   }
 
   @Override
@@ -60,12 +50,9 @@ final class PassageReader implements FileReader {
       if (line == null) {
         hasEnded = true;
         passages.endPassage();
-      } else if (encoding == null && line.equals("\f")) {
+      } else if (isExtracted && line.equals("\f")) {
         passages.startPage();
       } else {
-        if (encoding != null && line.indexOf(CountingInput.MALFORMED) >= 0) {
-          notes.accept(file + ": replacing some bytes, because " + Row.malformed(encoding));
-        }
         passages.add(line.replace(CountingInput.MALFORMED, '\uFFFD'));
       }
     }

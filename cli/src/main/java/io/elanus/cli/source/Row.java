@@ -1,7 +1,6 @@
 package io.elanus.cli.source;
 
 import io.elanus.cli.client.CommandException;
-import java.nio.charset.Charset;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ObjectNode;
@@ -28,11 +27,6 @@ public record Row(
 
   Row with(ObjectNode newValues, long newSizeBytes) {
     return new Row(newValues, file, position, newSizeBytes, defect, isText);
-  }
-
-  /// Returns the defect of a row with bytes that are invalid in `encoding`.
-  static String malformed(Charset encoding) {
-    return "the text is not valid " + encoding + "; --encoding names another encoding";
   }
 
   /// Returns the file and the line, for messages.

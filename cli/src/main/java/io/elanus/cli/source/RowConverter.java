@@ -17,7 +17,6 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.text.Normalizer;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -57,54 +56,52 @@ public final class RowConverter {
   private static final Pattern BOILERPLATE =
       Pattern.compile("^.*?, error: |: invalid parameter$|,? row number: 0");
 
+  /// Spreadsheets round larger integers when they write them as fractions, as in `1.23457E+15`.
+  private static final double MAX_WHOLE_FRACTION = 1e11;
+
+  private final Input input;
   private final CollectionSchema schema;
   private final boolean isExport;
 
-  /// The fields whose type is a guess. A value must fit it exactly, while a type that the user has
-  /// declared also takes `007` as 7 and rounds.
-  private final Set<String> inferredFields;
+  /// The fields whose type the user has chosen, which also take `007` as 7 and round. A value must
+  /// fit any other exactly.
+  private final Set<String> typedFields = new HashSet<>();
 
   private final Map<String, String> fieldNames = new HashMap<>();
   private final Set<String> suppliedInputs = new HashSet<>();
-  private final Set<String> textColumns = new HashSet<>();
 
-  private RowConverter(CollectionSchema schema, boolean isExport, Set<String> inferredFields) {
-    this.schema = schema;
-    this.isExport = isExport;
-    this.inferredFields = inferredFields;
-  }
+  /// The types of the CSV columns that go to a JSON field or a dynamic key.
+  private final Map<String, DataType> jsonTypes = new HashMap<>();
 
-  /// Returns a converter to a schema from [SchemaInference].
+  /// Creates a converter of the rows of `input`.
   ///
   /// @param typedColumns the columns whose type the user has chosen
-  public static RowConverter forInferred(CollectionSchema schema, Set<String> typedColumns) {
-    Set<String> inferred = new HashSet<>();
-    schema.fields().forEach(field -> inferred.add(field.name()));
-    typedColumns.forEach(column -> inferred.remove(fieldName(column)));
-    return new RowConverter(schema, /* isExport= */ false, inferred);
+  public RowConverter(Input input, CollectionSchema schema, Set<String> typedColumns) {
+    this.input = input;
+    this.schema = schema;
+    this.isExport = input.exportedCollection() != null;
+    typedColumns.forEach(column -> typedFields.add(fieldName(column)));
   }
 
-  /// Returns a converter to a schema that an earlier run has inferred. Strings may have been
-  /// declared then, and so take numbers too.
-  public static RowConverter forSynchronized(CollectionSchema schema, Set<String> typedColumns) {
-    RowConverter converter = forInferred(schema, typedColumns);
-    schema.fields().stream()
-        .filter(field -> field.type().isString() || ColumnProfile.isDeclared(field))
-        .forEach(field -> converter.inferredFields.remove(field.name()));
-    return converter;
+  /// Returns the CSV columns that become dynamic keys.
+  public List<String> dynamicColumns() {
+    return input.has(Format.CSV) && schema.dynamicFieldEnabled()
+        ? input.types().columns.keySet().stream()
+            .filter(column -> !schema.hasFieldOrStruct(fieldOf(column)))
+            .toList()
+        : List.of();
   }
 
-  /// Returns a converter to the schema of an existing or exported collection.
-  ///
-  /// @param isExport whether the rows come from `elanus export`, in which JSON values are strings
-  public static RowConverter forDeclared(CollectionSchema schema, boolean isExport) {
-    return new RowConverter(schema, isExport, Set.of());
-  }
-
-  /// Keeps the scalar cells of these CSV columns as strings in a JSON field or a dynamic key, where
-  /// `1e5` would otherwise become a number.
-  public void keepAsText(Collection<String> columns) {
-    textColumns.addAll(columns);
+  /// Gives the cells of a CSV column that has no field of a scalar type the type of `example`,
+  /// which the collection has already.
+  public void keepType(String column, JsonNode example) {
+    jsonTypes.putIfAbsent(
+        column,
+        example.isString()
+            ? DataType.VARCHAR
+            : example.isNumber()
+                ? DataType.DOUBLE
+                : example.isBoolean() ? DataType.BOOL : DataType.JSON);
   }
 
   public boolean isExport() {
@@ -199,12 +196,12 @@ public final class RowConverter {
 
   private void requireTexts(Row row) {
     for (FunctionSchema function : schema.functions()) {
-      String input = function.inputs().getFirst();
+      String source = function.inputs().getFirst();
       FieldSchema output = Objects.requireNonNull(schema.field(function.outputs().getFirst()));
       if (function.type() == FunctionType.TEXT_EMBEDDING
           && !output.isNullable()
-          && valuesOf(row).path(input).asString("").isEmpty()) {
-        throw row.invalid("field " + input + " is empty, so it cannot be embedded" + SKIP_HINT);
+          && valuesOf(row).path(source).asString("").isEmpty()) {
+        throw row.invalid("field " + source + " is empty, so it cannot be embedded" + SKIP_HINT);
       }
     }
   }
@@ -222,7 +219,6 @@ public final class RowConverter {
       throw row.invalid(row.defect() + SKIP_HINT);
     }
     ObjectNode values = JsonNodeFactory.instance.objectNode();
-    boolean isText = row.isText();
     for (Map.Entry<String, JsonNode> cell : row.values().properties()) {
       String name = fieldOf(cell.getKey());
       if (isExport && name.equals(CollectionDefinition.PARTITION_COLUMN)) {
@@ -234,32 +230,22 @@ public final class RowConverter {
                 .formatted(name, schema.fields().stream().map(FieldSchema::name).toList()));
       }
       FieldSchema field = schema.field(name);
-      JsonNode value = convert(row, cell.getKey(), field, cell.getValue(), isText);
-      if (field != null && inferredFields.contains(name) && !fitsExactly(field, value)) {
-        throw row.invalid(
-            "field %s has the inferred type %s, which cannot hold %s exactly; choose a type with --type '%s=%s'"
-                .formatted(
-                    name,
-                    field.type().wireName(),
-                    Terminal.cell(value.toString()),
-                    cell.getKey(),
-                    field.type().isString() ? "Text" : "TYPE"));
-      }
+      JsonNode value = convert(row, cell.getKey(), field, cell.getValue());
       if (values.replace(name, value) != null) {
         throw row.invalid("two columns belong to the field " + name);
       }
     }
 
     for (FunctionSchema function : schema.functions()) {
-      FieldSchema input = Objects.requireNonNull(schema.field(function.inputs().getFirst()));
-      if (isJoined(input)
-          ? !values.path(input.name()).asString("").isEmpty()
-          : values.has(input.name())) {
-        suppliedInputs.add(input.name());
+      FieldSchema source = Objects.requireNonNull(schema.field(function.inputs().getFirst()));
+      if (isJoined(source)
+          ? !values.path(source.name()).asString("").isEmpty()
+          : values.has(source.name())) {
+        suppliedInputs.add(source.name());
       }
       // A row without this text can still be found by its other columns.
-      if (isRequired(input) && !values.hasNonNull(input.name())) {
-        values.put(input.name(), "");
+      if (isRequired(source) && !values.hasNonNull(source.name())) {
+        values.put(source.name(), "");
       }
     }
     for (FieldSchema field : schema.fields()) {
@@ -279,21 +265,21 @@ public final class RowConverter {
     return values;
   }
 
-  private boolean isJoined(FieldSchema input) {
-    return !isExport && input.description().equals(DerivedFields.ALL_TEXT);
+  private boolean isJoined(FieldSchema source) {
+    return !isExport && source.description().equals(DerivedFields.ALL_TEXT);
   }
 
-  private static boolean isRequired(FieldSchema input) {
-    return !input.isNullable() && !input.isPrimaryKey() && input.defaultValue() == null;
+  private static boolean isRequired(FieldSchema source) {
+    return !source.isNullable() && !source.isPrimaryKey() && source.defaultValue() == null;
   }
 
   /// Throws [CommandException] if none of the rows so far had the column that a function reads.
   public void checkInputsSupplied() {
     for (FunctionSchema function : schema.functions()) {
-      FieldSchema input = Objects.requireNonNull(schema.field(function.inputs().getFirst()));
-      if ((isRequired(input) || isJoined(input)) && !suppliedInputs.contains(input.name())) {
+      FieldSchema source = Objects.requireNonNull(schema.field(function.inputs().getFirst()));
+      if ((isRequired(source) || isJoined(source)) && !suppliedInputs.contains(source.name())) {
         throw new CommandException(
-            "the input has no column for the searchable field " + input.name());
+            "the input has no column for the searchable field " + source.name());
       }
     }
   }
@@ -305,33 +291,29 @@ public final class RowConverter {
 
   /// A column without a field keeps its name as a dynamic key.
   String fieldOf(String column) {
-    if (schema.hasFieldOrStruct(column)) {
-      return column;
+    if (fieldNames.size() > ColumnTypes.MAX_COLUMNS) {
+      fieldNames.clear();
     }
-    String cached = fieldNames.get(column);
-    String name = cached == null ? fieldName(column) : cached;
-    if (!schema.hasFieldOrStruct(name)) {
-      return column;
-    }
-    fieldNames.put(column, name);
-    return name;
+    return fieldNames.computeIfAbsent(column, this::findField);
   }
 
-  private static boolean fitsExactly(FieldSchema field, JsonNode value) {
-    return switch (field.type()) {
-      case INT64 -> value.isNumber() ? value.canConvertToExactIntegral() : !value.isString();
-      case DOUBLE -> !value.isString() && ColumnProfile.fitsDouble(value);
-      case VARCHAR ->
-          value.asString("").length() <= SchemaInference.MAX_LENGTH / 3
-              || value.asString("").getBytes(StandardCharsets.UTF_8).length
-                  <= SchemaInference.MAX_LENGTH;
-      case ARRAY -> field.elementType() != DataType.DOUBLE || ColumnProfile.fitsDouble(value);
-      default -> true;
-    };
+  /// The column `Title` fills the field `title`, unless another column does.
+  private String findField(String column) {
+    String name = schema.hasFieldOrStruct(column) ? column : fieldName(column);
+    if (schema.hasFieldOrStruct(name)) {
+      return name;
+    }
+    return schema.fields().stream()
+        .filter(field -> !isExport && field.name().equalsIgnoreCase(name))
+        .filter(field -> !field.isAutoId() && !field.flags().functionOutput())
+        .filter(field -> !DerivedFields.isMarker(field.description()))
+        .map(FieldSchema::name)
+        .filter(each -> !input.types().columns.containsKey(each))
+        .findFirst()
+        .orElse(column);
   }
 
-  private JsonNode convert(
-      Row row, String column, @Nullable FieldSchema field, JsonNode value, boolean isText) {
+  private JsonNode convert(Row row, String column, @Nullable FieldSchema field, JsonNode value) {
     if (value.isPojo()) {
       throw row.invalid(
           "the Parquet type of the column " + column + " is not supported; --omit leaves it out");
@@ -347,38 +329,98 @@ public final class RowConverter {
     if (field != null && field.type() == DataType.TEXT && value.isContainer()) {
       return JsonNodeFactory.instance.stringNode(value.toString());
     }
-    if (isText
-        && field != null
-        && !field.type().isString()
-        && ColumnProfile.isNullMarker(value.asString(""))) {
-      return JsonNodeFactory.instance.nullNode();
-    }
-    if (field != null
-        && field.type().isString()
-        && !inferredFields.contains(field.name())
-        && (value.isIntegralNumber() || value.isBigDecimal())) {
-      return JsonNodeFactory.instance.stringNode(value.decimalValue().toPlainString());
-    }
-    if (!value.isString() || (field == null && !isText)) {
+    if (field == null && !row.isText()) {
       return value;
     }
-    if (field != null
-        && field.type() == DataType.TIMESTAMPTZ
-        && DATE.matcher(value.stringValue()).matches()) {
-      return JsonNodeFactory.instance.stringNode(value.stringValue() + "T00:00:00");
+    DataType type = field == null ? jsonTypeOf(column) : field.type();
+    boolean isJson = field != null && type == DataType.JSON && !field.isDynamic() && !isExport;
+    JsonNode typed = value.isString() ? parse(row, column, type, value) : value;
+    if (type.isString() && (typed.isIntegralNumber() || typed.isBigDecimal())) {
+      typed = JsonNodeFactory.instance.stringNode(typed.decimalValue().toPlainString());
+    } else if (type.isInteger()) {
+      typed = withoutZeroFraction(typed);
     }
-    DataType type = field == null ? DataType.JSON : field.type().clientType();
-    if (type == DataType.VARCHAR || (type == DataType.JSON && isExport)) {
-      return value;
-    }
-    JsonNode parsed = isText || type.isVector() ? ColumnProfile.parse(value.stringValue()) : value;
-    if (type == DataType.JSON && !parsed.isContainer() && textColumns.contains(column)) {
-      parsed = value;
+    if (!isExport
+        && !typedFields.contains(fieldOf(column))
+        && !fitsExactly(row, column, field, type, typed)) {
+      throw row.invalid(
+          "field %s has the type %s, which cannot hold %s exactly; choose a type with --type '%s=%s'"
+              .formatted(
+                  fieldOf(column),
+                  type.wireName(),
+                  Terminal.cell(value.toString()),
+                  column,
+                  type.isString() ? "Text" : "TYPE"));
     }
     // A JSON field would take a string that looks like a document for that document.
-    return field != null && type == DataType.JSON && !field.isDynamic()
-        ? JsonNodeFactory.instance.stringNode(parsed.toString())
-        : parsed;
+    if (isJson && value.isString() && !typed.isNull()) {
+      boolean isText = row.isText() && !typed.isContainer() && jsonTypeOf(column).isString();
+      return JsonNodeFactory.instance.stringNode((isText ? value : typed).toString());
+    }
+    return typed;
+  }
+
+  /// Returns 7 for 7.0, as pandas writes the integers of a column that has had nulls.
+  static JsonNode withoutZeroFraction(JsonNode value) {
+    return value.isDouble()
+            && value.canConvertToExactIntegral()
+            && Math.abs(value.doubleValue()) < MAX_WHOLE_FRACTION
+        ? JsonNodeFactory.instance.numberNode(value.longValue())
+        : value;
+  }
+
+  private DataType jsonTypeOf(String column) {
+    return jsonTypes.computeIfAbsent(
+        column,
+        _ -> {
+          ColumnProfile profile = input.types().columns.get(column);
+          DataType type = profile == null ? DataType.JSON : profile.type();
+          return type == DataType.INT64
+              ? DataType.DOUBLE
+              : type == DataType.ARRAY ? DataType.JSON : type;
+        });
+  }
+
+  private JsonNode parse(Row row, String column, DataType type, JsonNode value) {
+    String text = value.stringValue();
+    if (row.isText() && !type.isString() && ColumnProfile.isNullMarker(text)) {
+      return JsonNodeFactory.instance.nullNode();
+    } else if (type == DataType.TIMESTAMPTZ && DATE.matcher(text).matches()) {
+      return JsonNodeFactory.instance.stringNode(text + "T00:00:00");
+    } else if (type.clientType() == DataType.VARCHAR) {
+      return value;
+    } else if (row.isText()) {
+      return input.types().read(row, column, text);
+    }
+    boolean isParsed =
+        type.isVector() || ((type.isInteger() || type.isFloating()) && !text.contains(","));
+    return isParsed ? ColumnProfile.parse(text, DecimalMark.POINT) : value;
+  }
+
+  private boolean fitsExactly(
+      Row row, String column, @Nullable FieldSchema field, DataType type, JsonNode value) {
+    if (value.isNull()) {
+      return true;
+    } else if (type.isInteger()) {
+      return value.isNumber() && value.canConvertToExactIntegral();
+    } else if (type.isFloating()) {
+      return value.isNumber()
+          && (field == null || type == DataType.FLOAT || ColumnProfile.fitsDouble(value))
+          && !(row.isText()
+              && input.types().merges(column, row.values().path(column).asString("").strip()));
+    }
+    return switch (type) {
+      case BOOL -> value.isBoolean();
+      case VARCHAR ->
+          value.asString("").length() <= SchemaInference.MAX_LENGTH / 3
+              || value.asString("").getBytes(StandardCharsets.UTF_8).length
+                  <= SchemaInference.MAX_LENGTH;
+      case ARRAY ->
+          field == null
+              || field.elementType() != DataType.DOUBLE
+              || ColumnProfile.fitsDouble(value);
+      default -> true;
+    };
   }
 
   /// Returns null unless `bytes` are UTF-8.

@@ -34,28 +34,20 @@ import tools.jackson.databind.JsonNode;
 ///
 /// Not thread-safe.
 public final class SchemaInference {
-  private static final int MAX_SAMPLE_ROWS = 20_000;
-  private static final long MAX_SAMPLE_BYTES = 32 << 20;
-
   /// Leaves room for the generated fields of one embedded column below the server's default limit
   /// of 64.
   private static final int MAX_COLUMNS = 58;
 
-  private static final int MAX_PROFILED_COLUMNS = 1000;
-
   static final int MAX_LENGTH = 65_535;
   static final int MAX_CAPACITY = 4096;
   static final String ENABLE_ANALYZER = "enable_analyzer";
-  private static final String DEFAULT_KEY = "id";
+  static final String DEFAULT_KEY = "id";
 
   /// The abbreviations count only at the end of a word, so that `members` is no vector.
   static final Pattern VECTOR_NAME =
       Pattern.compile(".*((?i:vector|embed)|([Vv]ec|[Ee]mb)s?(?![a-z])|(VEC|EMB)S?(?![A-Z])).*");
 
-  private static final Pattern COORDINATES =
-      Pattern.compile("(?i).*(lat|lng|lon|coord|box|bound|geo|loc|cent).*");
-
-  /// Shorter lists under another name are vectors only if nothing else is.
+  /// Shorter lists under another name, such as coordinates, keep their values.
   private static final int MIN_UNNAMED_DIMENSION = 16;
 
   /// The schema options from the command line.
@@ -98,7 +90,7 @@ public final class SchemaInference {
   /// The column that the model reads in place of the joined one, if any.
   private @Nullable String prose;
 
-  private boolean isSamplePartial;
+  private final boolean isSamplePartial;
 
   /// Whether rows may have columns that get no field. Without a dynamic field, a misspelled name in
   /// a later request is an error.
@@ -113,9 +105,12 @@ public final class SchemaInference {
     this.choices = choices;
     this.old = old;
     this.notes = notes;
-    needsDynamicField = old == null && !input.hasFixedColumns();
+    ColumnTypes types = input.types();
+    columns.putAll(types.columns);
+    needsDynamicField = types.hasOtherColumns || (old == null && !input.hasFixedColumns());
     hasDocuments = input.passageColumn() != null;
-    rows = sample(input, this::addToProfiles);
+    rows = types.sample.rows();
+    isSamplePartial = types.sample.isPartial();
     if (rows == 0) {
       throw new CommandException(
           hasDocuments
@@ -138,40 +133,6 @@ public final class SchemaInference {
           throw new CommandException(
               "the input has no column '" + name + "'; its columns are " + columns.keySet());
         });
-  }
-
-  /// Passes the first rows to `action`, and returns their number.
-  private int sample(Input input, Consumer<Row> action) {
-    int count = 0;
-    long bytes = 0;
-    try (Input.Cursor cursor = input.open()) {
-      for (Row row = cursor.next(); row != null; row = cursor.next()) {
-        action.accept(row);
-        bytes += row.sizeBytes();
-        if (++count == MAX_SAMPLE_ROWS || bytes > MAX_SAMPLE_BYTES) {
-          isSamplePartial = true;
-          break;
-        }
-      }
-    }
-    return count;
-  }
-
-  private void addToProfiles(Row row) {
-    String key = Objects.requireNonNullElse(choices.key(), DEFAULT_KEY);
-    for (Map.Entry<String, JsonNode> cell : row.values().properties()) {
-      String name = cell.getKey();
-      if (!name.equals(CollectionSchema.DYNAMIC_FIELD)
-          && (columns.size() < MAX_PROFILED_COLUMNS
-              || columns.containsKey(name)
-              || isChosen(name))) {
-        columns
-            .computeIfAbsent(name, _ -> new ColumnProfile())
-            .add(cell.getValue(), row, name.equalsIgnoreCase(key));
-      } else {
-        needsDynamicField = true;
-      }
-    }
   }
 
   private boolean isChosen(String column) {
@@ -245,11 +206,6 @@ public final class SchemaInference {
   /// Returns the columns that are searched as text.
   public List<String> embeddedColumns() {
     return embedded;
-  }
-
-  /// Returns the CSV columns whose cells are strings, even those that look like numbers.
-  public List<String> textColumns() {
-    return columns.keySet().stream().filter(name -> profile(name).hasTextCells()).toList();
   }
 
   private List<String> chooseEmbedded(Input input) {
@@ -328,7 +284,10 @@ public final class SchemaInference {
       Input input, String stem, String description, Function<Row, JsonNode> join) {
     String name = unusedName(stem, columns.keySet().stream().map(RowConverter::fieldName).toList());
     ColumnProfile profile = new ColumnProfile();
-    sample(input, row -> profile.add(join.apply(row), row, /* mayBeKey= */ false));
+    input.sample(row -> {
+      JsonNode text = join.apply(row);
+      profile.add(text, text, row, /* mayBeKey= */ false);
+    });
     columns.put(name, profile);
     joinedDescription = description;
     joiner = join;
@@ -531,14 +490,6 @@ public final class SchemaInference {
         found.add(name);
       }
     });
-    if (found.isEmpty()
-        && choices.embed().isEmpty()
-        && !choices.types().containsValue(DataType.FLOAT_VECTOR)) {
-      columns.keySet().stream()
-          .filter(name -> profile(name).looksLikeVectors() && !COORDINATES.matcher(name).matches())
-          .findFirst()
-          .ifPresent(found::add);
-    }
     return found;
   }
 
@@ -554,10 +505,17 @@ public final class SchemaInference {
   }
 
   private void explainType(String column, ColumnProfile profile, boolean isVector) {
-    if (profile.strayString() != null) {
+    if (profile.firstShortened != null) {
+      throw new CommandException(
+          "%s: the list in the column '%s' has '...' in place of its numbers; save it with tolist() or as Parquet, or --omit it"
+              .formatted(profile.firstShortened, column));
+    } else if (profile.strayString() != null) {
       notes.accept(
-          "the column %s is kept as text, because the value at %s is not a number or starts with 0 or +; --type or --null overrides that"
+          "the column %s is kept as text, because the value at %s is not a number like the others, or is a code such as 007, or 1.10 beside 1.1; --type or --null overrides that"
               .formatted(column, profile.strayString()));
+    }
+    if (profile.marks.containsKey(DecimalMark.COMMA) && !profile.type().isString()) {
+      notes.accept("the column %s has decimal commas; --decimal overrides that".formatted(column));
     }
     if (!isVector && profile.roundedNumber() != null) {
       notes.accept(
@@ -588,7 +546,9 @@ public final class SchemaInference {
     if (!name.equals(column)) {
       notes.accept("the column '" + column + "' becomes the field " + name);
     }
-    if (!isEmbedded && kept == null && !choices.types().containsKey(column)) {
+    if ((!isEmbedded || profile.firstShortened != null)
+        && kept == null
+        && !choices.types().containsKey(column)) {
       explainType(column, profile, isVector);
     }
     if (profile.hasNullMarkers()) {

@@ -9,7 +9,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
-/// Recognizes private keys, and the names of files in which well-known programs keep credentials.
+/// Recognizes private keys, credentials, and the names of files in which well-known programs keep
+/// them.
 final class Secrets {
   /// Exceeds the length of a match of [#containsKey], so text can be searched in pieces that
   /// overlap by this many characters.
@@ -27,6 +28,7 @@ final class Secrets {
           | (.*\\.|(STAGE|db)[-_])?secrets?([-_.]STAGE)?\\.(ya?ml|toml|ini|properties)
           | [._]?(netrc|pgpass|npmrc|pypirc|htpasswd|git-credentials|dockercfg|s3cfg|vault-token)
           | (.*\\.)?kubeconfig([-_.]STAGE)?(\\.ya?ml)? | admin\\.conf | wp-config\\.php | master\\.key
+          | (root-password|cluster-secret|s3-(access|secret)-key)(\\.txt)?
           | id_(rsa|dsa|ecdsa|ed25519) | .*\\.(p12|pfx|jks|keystore|keytab|kdbx|ppk) )
           (\\.(bak|backup|old|orig|gz|zst)|~)*
           """
@@ -46,6 +48,22 @@ final class Secrets {
             | PRIVATE\\ KEY\\ BLOCK-----.{1,900}? | Private-Lines:.{1,60}? ) [A-Za-z0-9+/]{60}
           | AGE-SECRET-KEY-1[0-9A-Z]{58}
           """);
+
+  /// A secret in the YAML of a server or its Helm chart, but not a reference such as `${KEY}`.
+  /// Other files use the plain names for labels, which have no digits.
+  private static final Pattern SECRET_SETTING =
+      Pattern.compile(
+          """
+          (?imx) (^|[\\s{,."'])
+          ( ( api_?key | (default)?RootPassword | clusterSecret | secretAccessKey | s3SecretKey
+            | (sasl|tlsKey)Password ) ["']? :\\ ++ ["']?+
+          | (secret|password) ["']? :\\ ++ ["']?+ (?=\\S{0,64}\\d) )
+          (?! YOUR_ | (null|true|false)\\b ) [^\\s"'$<\\#…{]
+          """);
+
+  /// The keys of AWS and of OpenAI. Those in the manuals of AWS end with `EXAMPLE`.
+  private static final Pattern ACCESS_KEY =
+      Pattern.compile("\\b(AKIA(?![A-Z0-9]{9}EXAMPLE)[A-Z2-7]{16}\\b|sk-proj-[\\w-]{40})");
 
   /// The text that each match of [#EMBEDDED_KEY] contains, which is much faster to search for.
   private static final List<String> MARKERS =
@@ -114,6 +132,12 @@ final class Secrets {
   static boolean containsKey(String text) {
     return (MARKERS.stream().anyMatch(text::contains) && EMBEDDED_KEY.matcher(text).find())
         || (text.contains("LS0tLS1CRUdJTi") && ENCODED_HEADERS.stream().anyMatch(text::contains));
+  }
+
+  /// Returns whether `text`, which is a part of the document `file`, has a password or an API key.
+  static boolean containsCredential(Path file, String text) {
+    return ((text.contains("AKIA") || text.contains("sk-proj-")) && ACCESS_KEY.matcher(text).find())
+        || (Format.extension(file).matches("ya?ml") && SECRET_SETTING.matcher(text).find());
   }
 
   static boolean containsKey(JsonNode value) {

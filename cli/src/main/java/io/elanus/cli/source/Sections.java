@@ -118,6 +118,7 @@ final class Sections {
   private boolean startsBlock = true;
   private int markedLevel;
   private Sheet sheet = new Sheet();
+  private boolean followsData;
   private int labeledChars;
 
   Sections(Syntax syntax) {
@@ -135,6 +136,7 @@ final class Sections {
     lineNumber = 0;
     startsBlock = true;
     sheet = new Sheet();
+    followsData = false;
     lead = "";
   }
 
@@ -219,7 +221,12 @@ final class Sections {
   /// Repeats the header in each passage. If that leaves no room for the row, each value gets a line
   /// with the name of its column. If it leaves none at all, the first value is repeated instead.
   private void addRow(Sheet.Row row) {
-    String header = sheet.header();
+    // The rows of the next table must not follow the header of the previous one.
+    while (!row.isData() && followsData && !pieces.isEmpty()) {
+      cut();
+    }
+    followsData = row.isData();
+    String header = row.header();
     String text = row.text();
     boolean repeatsHeader = roomBelow(header) >= MIN_ROOM_CHARS;
     lead = (repeatsHeader && row.isData()) ? header : "";
@@ -228,7 +235,7 @@ final class Sections {
         || labeledChars > MAX_LABELED_CHARS) {
       append(row.isData() ? Gap.ROW : Gap.LINE, row.line(), "\n", text, "");
     } else {
-      List<String> values = sheet.labeledValues(row);
+      List<String> values = row.labeledValues();
       for (int i = 0; i < values.size(); i++) {
         append(i == 0 ? Gap.ROW : Gap.LINE, row.line(), "\n", values.get(i), "");
         lead = repeatsHeader ? header : Sheet.shorten(values.getFirst());

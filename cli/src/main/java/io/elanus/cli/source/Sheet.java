@@ -7,24 +7,48 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
-/// Finds the header row of a sheet, and formats its rows. No file format says which row that is, so
-/// the first rows are held back until their widths tell the titles from the table.
+/// Finds the header rows of a sheet, and formats its rows. No file format says which rows those
+/// are, so rows are held back until their widths tell the titles from the table. After an empty
+/// row, another table may begin.
 ///
 /// Not thread-safe.
 final class Sheet {
   private static final int SAMPLE_ROWS = 50;
   private static final int MAX_NAME_CHARS = 80;
   private static final Pattern NUMBER = Pattern.compile("(?=.*\\d)\\P{L}++");
-  private static final Pattern NO_VALUE =
-      Pattern.compile("(?i)\\P{L}*+|#?n/?a|none|null|tbd|unknown");
-  private static final int MAX_PROPERTY_ROWS = 5;
 
   /// A row that has a value.
   ///
-  /// @param isData whether the row is below the header
-  record Row(long line, List<String> cells, boolean isData) {
+  /// @param names the header of its table, or empty if the row is not below one
+  record Row(long line, List<String> cells, List<String> names) {
+    boolean isData() {
+      return !names.isEmpty();
+    }
+
     String text() {
+      return format(cells);
+    }
+
+    String header() {
+      return format(names);
+    }
+
+    private static String format(List<String> cells) {
       return "| " + String.join(" | ", cells) + " |";
+    }
+
+    /// Returns the values, each after the name of its column.
+    List<String> labeledValues() {
+      return IntStream.range(0, cells.size())
+          .filter(column -> !cells.get(column).isEmpty())
+          .mapToObj(column -> labelOf(column) + cells.get(column))
+          .toList();
+    }
+
+    private String labelOf(int column) {
+      return (column < names.size() && !names.get(column).isEmpty())
+          ? shorten(names.get(column)) + ": "
+          : "";
     }
 
     /// The column with the names of the rows often has no name itself.
@@ -35,30 +59,53 @@ final class Sheet {
 
   private final List<Row> sample = new ArrayList<>();
   private List<String> names = List.of();
-  private String header = "";
+  private long lastLine;
 
   /// Adds a row of cells that are separated by tabs, and returns the rows that are ready.
   List<Row> add(long line, String cells) {
     if (!cells.isBlank()) {
-      List<String> values = List.of(cells.stripTrailing().split("\t", -1));
-      sample.add(new Row(line, values, /* isData= */ !names.isEmpty()));
+      sample.add(new Row(line, List.of(cells.stripTrailing().split("\t", -1)), List.of()));
     }
-    return (names.isEmpty() && sample.size() < SAMPLE_ROWS) ? List.of() : flush();
+    return take(/* held= */ SAMPLE_ROWS - 1);
   }
 
   /// Returns the rows that were held back.
   List<Row> flush() {
-    if (names.isEmpty() && !sample.isEmpty()) {
-      int index = indexOfHeader();
-      names = sample.get(index).cells;
-      header = sample.get(index).text();
-      sample
-          .subList(index + 1, sample.size())
-          .replaceAll(row -> new Row(row.line, row.cells, /* isData= */ true));
+    return take(/* held= */ 0);
+  }
+
+  private List<Row> take(int held) {
+    List<Row> rows = new ArrayList<>();
+    while (sample.size() > held) {
+      int index = (names.isEmpty() || sample.getFirst().line > lastLine + 1) ? indexOfHeader() : -1;
+      if (index >= 0 && (names.isEmpty() || startsAnotherTable(index))) {
+        names = sample.get(index).cells;
+        rows.addAll(sample.subList(0, index + 1));
+        sample.subList(0, index + 1).clear();
+        lastLine = rows.getLast().line;
+      } else {
+        lastLine = sample.getFirst().line;
+        rows.add(new Row(lastLine, sample.removeFirst().cells, names));
+      }
     }
-    List<Row> rows = List.copyOf(sample);
-    sample.clear();
     return rows;
+  }
+
+  /// In doubt it does, because a row that is repeated as a header states no wrong fact.
+  private boolean startsAnotherTable(int index) {
+    if (index + 1 == sample.size() || precedesEmptyRow(index) || sample.get(index).width() < 2) {
+      return false;
+    }
+    List<String> cells = sample.get(index).cells;
+    return hasNumber(index)
+        ? cells.size() > names.size() || (hasOnlyYears(index) && !hasOnlyYears(index + 1))
+        : cells.size() != names.size() || hasNumber(index + 1) || !repeatsAValue(index);
+  }
+
+  private boolean hasOnlyYears(int index) {
+    return sample.get(index).cells.stream()
+        .filter(NUMBER.asMatchPredicate())
+        .allMatch(CsvHeader.YEAR);
   }
 
   /// The header is the first row of the usual width, or a nearly as wide one above numbers.
@@ -78,7 +125,10 @@ final class Sheet {
         && (hasNumber(index + 2) || sample.get(index).cells.contains(""))) {
       index++;
     }
-    return skipProperties(index);
+    while (index + 2 < sample.size() && isProperty(index)) {
+      index++;
+    }
+    return index;
   }
 
   /// Whether a row is one cell short, and the next is like the data in its values, its length and
@@ -103,41 +153,13 @@ final class Sheet {
         && (hasNumber(index + 1) ? row.cells.contains("") : !hasNumber(index + 2));
   }
 
-  /// Properties like `Author | Ann` can be as wide as the table. Its header is then the last row
-  /// without a number, if that is near the top and has a name for the last column. Such a row can
-  /// also be data, as `Widget | on request`, so the properties must be recognizable: by an empty
-  /// row below them, a colon, or a number where a header of two columns would have a name.
-  private int skipProperties(int first) {
-    int last = sample.size() - 1;
-    while (last > first && hasNumber(last)) {
-      last--;
-    }
-    List<String> cells = sample.get(last).cells;
-    boolean isHeader =
-        last > first
-            && last - first <= MAX_PROPERTY_ROWS
-            && !startsWideTable(first)
-            && (precedesEmptyRow(last - 1)
-                || isLabeled(sample.get(last - 1).cells)
-                || (last == first + 1 && cells.size() == 2 && hasNumber(first)))
-            && 2 * last < sample.size()
-            && cells.size() == sample.getLast().cells.size()
-            && !cells.getFirst().isEmpty()
-            && !NO_VALUE.matcher(cells.getLast()).matches();
-    return isHeader ? last : first;
-  }
-
-  /// Whether names are directly above a row with numbers that is too wide for a property.
-  private boolean startsWideTable(int index) {
-    return !hasNumber(index)
-        && hasNumber(index + 1)
-        && sample.get(index + 1).width() > 2
-        && !isLabeled(sample.get(index).cells);
-  }
-
-  /// Whether a value follows a label with a colon. A header has a colon after every name, or none.
-  private static boolean isLabeled(List<String> cells) {
-    return cells.getFirst().endsWith(":") && (cells.size() <= 2 || !cells.get(1).endsWith(":"));
+  /// A row such as `Author: | Ann` or `Report | 2024` can be as wide as the table below it. A
+  /// header has a colon after every name, or none.
+  private boolean isProperty(int index) {
+    List<String> cells = sample.get(index).cells;
+    return cells.getFirst().endsWith(":")
+        ? cells.size() < 2 || !cells.get(1).endsWith(":")
+        : cells.size() == 2 && hasNumber(index) && !hasNumber(index + 1) && hasNumber(index + 2);
   }
 
   private boolean precedesEmptyRow(int index) {
@@ -155,25 +177,6 @@ final class Sheet {
 
   private boolean hasNumber(int index) {
     return sample.get(index).cells.stream().anyMatch(NUMBER.asMatchPredicate());
-  }
-
-  /// Returns the text of the header row, once a row is ready.
-  String header() {
-    return header;
-  }
-
-  /// Returns the values of a row, each after the name of its column.
-  List<String> labeledValues(Row row) {
-    return IntStream.range(0, row.cells.size())
-        .filter(column -> !row.cells.get(column).isEmpty())
-        .mapToObj(column -> labelOf(column) + row.cells.get(column))
-        .toList();
-  }
-
-  private String labelOf(int column) {
-    return (column < names.size() && !names.get(column).isEmpty())
-        ? shorten(names.get(column)) + ": "
-        : "";
   }
 
   /// Returns as much of `text` as may be repeated.

@@ -34,7 +34,7 @@ public final class SkippedFiles {
   /// paths. An earlier run may have read them.
   final Map<Path, String> inaccessible = new TreeMap<>();
 
-  /// The message about one of those that is a directory or a broken link to a table, or null.
+  /// The message about one of those that is a directory, a table or a broken link to one, or null.
   @Nullable String inaccessibleDirectory;
 
   void add(String reason, Path path) {

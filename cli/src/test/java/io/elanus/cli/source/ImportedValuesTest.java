@@ -1,5 +1,6 @@
 package io.elanus.cli.source;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -38,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Checks that an import with an inferred schema either keeps a value or rejects its row.
 class ImportedValuesTest {
   private static final ReadOptions DETECTED =
-      new ReadOptions(null, null, null, null, null, /* rejectsTruncation= */ false);
+      new ReadOptions(null, null, null, null, null, null, null, /* fillsShortRows= */ false);
 
   private static final String STRAY_QUOTES =
       "vec\tx\n[1,2]\t\"Hello\n[1,2]\tmiddle\n[1,2]\tsize 5\"\n";
@@ -105,13 +106,17 @@ class ImportedValuesTest {
   private Imported read(Path file, ReadOptions options, Map<String, DataType> types) {
     Input input = Input.of(file, options, selection, notes::add);
     CollectionSchema schema = infer(input, types).schema("c", /* model= */ null);
-    List<Row> rows = new ArrayList<>();
-    try (Input.Cursor cursor = input.open()) {
-      for (Row row = cursor.next(); row != null; row = cursor.next()) {
-        rows.add(row);
-      }
+    RowConverter converter = new RowConverter(input, schema, types.keySet());
+    // Only the passages of documents need their derived keys.
+    try (Input.Cursor cursor = input.open();
+        DerivedFields passages =
+            new DerivedFields(input, schema, converter, /* marksRows= */ false)) {
+      List<Row> rows =
+          Stream.generate(input.passageColumn() == null ? cursor::next : passages::next)
+              .takeWhile(Objects::nonNull)
+              .toList();
+      return new Imported(schema, converter.convert(rows));
     }
-    return new Imported(schema, RowConverter.forInferred(schema, types.keySet()).convert(rows));
   }
 
   private Imported read(String name, String content) throws IOException {
@@ -153,7 +158,7 @@ class ImportedValuesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"1, 01234", "1, +49", "0.5, 007.5", "0.5, 9007199254740993"})
+  @CsvSource({"1, 01234", "1, +49", "0.5, 007.5", "0.5, 9007199254740993", "1.1, 1.10"})
   void rejectsALaterValueThatTheInferredTypeWouldChange(String sampled, String later) {
     String content =
         csv(Stream.concat(Collections.nCopies(20_000, sampled).stream(), Stream.of(later)));
@@ -268,7 +273,9 @@ class ImportedValuesTest {
                 /* hasHeader= */ null,
                 /* encoding= */ null,
                 /* skippedLines= */ null,
-                /* rejectsTruncation= */ false),
+                /* skippedFooter= */ null,
+                /* decimalMark= */ null,
+                /* fillsShortRows= */ false),
             Map.of());
 
     assertThat(imported.column("x").rows()).isEqualTo(quoted ? 1 : 3);
@@ -286,7 +293,9 @@ class ImportedValuesTest {
                 /* hasHeader= */ null,
                 /* encoding= */ null,
                 /* skippedLines= */ null,
-                /* rejectsTruncation= */ false),
+                /* skippedFooter= */ null,
+                /* decimalMark= */ null,
+                /* fillsShortRows= */ false),
             Map.of());
 
     assertThat(imported.column("x").stringAt(0)).isEqualTo("a,b;c");
@@ -307,21 +316,56 @@ class ImportedValuesTest {
   @ParameterizedTest
   @CsvSource({
     "windows-1252, A café by the river — it’s cheap",
-    "windows-1252, Peña",
-    "UTF-16, A café by the river",
-    "x-UTF-16LE-BOM, A café by the river",
-    "UTF-16LE, A café by the river",
-    "GB18030, 西红柿炒鸡蛋是一道非常常见的家常菜，我们可以在十分钟之内把它做好，而且不需要很多的材料",
-    "Shift_JIS, これは日本語の文章です。トマトと卵を使った簡単な料理の作り方を紹介します",
-    "windows-1251, Это простой рецепт яичницы с помидорами который можно приготовить на завтрак"
+    "windows-1250, Łódź",
+    "x-MacRoman, Peña",
+    "Shift_JIS, 成人の日"
   })
-  void detectsTheEncoding(String encoding, String text) throws IOException {
-    Imported imported =
-        read("a.csv", ("n,text\n1," + text + "\n").getBytes(Charset.forName(encoding)));
+  void readsALegacyEncodingOnlyIfItIsNamed(String encoding, String text) throws IOException {
+    Charset charset = Charset.forName(encoding);
+    ReadOptions named = new ReadOptions(null, null, null, charset, null, null, null, false);
+    Map<String, String> files =
+        Map.of("a.csv", "n,text\n1,%s\n", "a.jsonl", "{\"text\": \"%s\"}", "a.txt", "%s");
 
-    assertThat(imported.column("text").stringAt(0)).isEqualTo(text);
-    assertThat(imported.column("n").longAt(0)).isEqualTo(1);
-    assertThat(notes).anyMatch(note -> note.contains("--encoding"));
+    for (Map.Entry<String, String> each : files.entrySet()) {
+      Path file =
+          Files.writeString(
+              directory.resolve(each.getKey()), each.getValue().formatted(text), charset);
+
+      assertThatThrownBy(() -> read(file, DETECTED, Map.of())).hasMessageContaining("--encoding");
+      assertThat(read(file, named, Map.of()).column("text").stringAt(0)).isEqualTo(text);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          a.csv  | UTF-16         | text/Łódź
+          a.csv  | x-UTF-16LE-BOM | text/Łódź
+          a.txt  | x-UTF-32LE-BOM | Łódź
+          a.xml  | ISO-8859-2     | <?xml version="1.0" encoding="ISO-8859-2"?><a>Łódź
+          a.html | windows-1250   | <meta charset=windows-1250>Łódź
+          a.py   | windows-1250   | '# coding: cp1250/# Łódź'
+          a.md   | UTF-8          | <meta charset=windows-1250>Łódź
+          """)
+  void readsTheEncodingThatAFileDeclares(String name, String encoding, String content)
+      throws IOException {
+    Imported imported = read(name, content.replace('/', '\n').getBytes(Charset.forName(encoding)));
+
+    assertThat(imported.column("text").stringAt(0)).endsWith("Łódź");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"csv", "txt"})
+  void namesAndSkipsAFileOfADirectoryInAnotherEncoding(String extension) throws IOException {
+    Files.writeString(directory.resolve("a." + extension), "text\nKite\n");
+    Files.writeString(directory.resolve("b." + extension), "text\nPeña\n", ISO_8859_1);
+    Input input = Input.of(directory, DETECTED, selection, notes::add);
+
+    assertThat(input.fileCount()).isEqualTo(1);
+    assertThat(notes).anyMatch(note -> note.matches("skipping .*b\\..*--encoding.*"));
+    assertThat(input.inaccessibleSourceOf(extension.equals("csv") ? null : "b.txt")).contains("b.");
   }
 
   @Test
@@ -363,16 +407,15 @@ class ImportedValuesTest {
           country,1990,1991/Peru,3,4            | country _1990 _1991     | 1
           country,2008/Peru,5068/Chad,47        | country _2008           | 2
           Peru,2008/Chad,2009/Cuba,2010         | column1 column2         | 3
-          ,,/,,/a,b,c                           | column1 column2 column3 | 2
+          ,,/name,age,/,,/Ann,3,/,,             | name age                | 1
           1,NA,one/2,5,two/3,6,six              | column1 column2 column3 | 3
           text/one/""//two                      | text                    | 3
           n,text/1,one/\uFEFFn,text/2,two       | n text                  | 2
           ,0,name/0,7,Ann/1,8,Bob               | column1 _0 name         | 2
-          name,age/1,Ann,3/2,Bob,4              | column1 name age        | 2
-          a,a,,,a_2/x,y,,,z                     | a a_3 column3 column4 a_2 | 1
+          a,a,,,a_2/x,y,,,z                     | a a_3 a_2               | 1
           a b,a-b/x,y                           | a_b a_b_2               | 1
           name,age/Ann,3/name,age/Bob,4         | name age                | 2
-          name,age/Ann/Bob,4,,/,5               | name age                | 3
+          name,age/Ann,3,/Bob,4,/,5,            | name age                | 3
           """)
   void findsTheHeaderAndKeepsEveryRow(String lines, String fields, int rows) throws IOException {
     Imported imported = read("a.csv", lines.replace('/', '\n'));
@@ -394,6 +437,8 @@ class ImportedValuesTest {
           '# Birds/Kite,3/Owl,4'                      | 1 | column1 | 2
           sep=;/name;call;x/Kite;mew;y                | 1 | name    | 1
           Birds,,/,,/name,call,x/Kite,mew,y           | 2 | name    | 1
+          Birds,,/name,call,x/Kite,mew,y              | 1 | name    | 1
+          Birds,/Ann,/name,n/Kite,3                   | 2 | name    | 1
           Birds, 2025/name;n;year/Kite;3;2025         | 1 | name    | 1
           Source,Ann//name,a,b,1990,1991/Kite,x,y,3,4 | 2 | name    | 1
           """)
@@ -412,7 +457,8 @@ class ImportedValuesTest {
         "# of cases,year/3,2024/4,2025",
         "#,name,note/a,Kite/b,Owl",
         "#,name/a,Kite,/b,Owl,",
-        "Ann,,/Bob,x,y/Cy,z,w",
+        "Ann,,/Bob,1,y/Cy,2,w",
+        ",name/a,Kite/b,Owl",
         "name,n,,,/Kite,3,,,/,,,,/Owl,4,,,",
         "name,n,x/Kite,,/,,/Owl,4,5",
         "#,name,note//a,Kite//b,Owl",
@@ -425,7 +471,7 @@ class ImportedValuesTest {
         "\"long/name\",n,x/Kite,3,4/Owl,5,6"
       })
   void skipsNoLineThatMayBeAHeaderOrARow(String lines) throws IOException {
-    Path file = Files.writeString(directory.resolve("a.csv"), lines.replace('/', '\n'));
+    Path file = Files.writeString(directory.resolve("a.csv"), lines.replace('/', '\n') + "\n");
     try (Input.Cursor cursor = Input.of(file, DETECTED, selection, notes::add).open()) {
       assertThat(cursor.next()).isNotNull();
     }
@@ -567,11 +613,55 @@ class ImportedValuesTest {
     assertThatThrownBy(() -> rowsOf("a.csv", "a,c\n1,2\n")).hasMessageContaining("[b] of --omit");
   }
 
-  @Test
-  void recognizesShortTextInShiftJis() throws IOException {
-    Imported imported =
-        read("a.csv", "n,text\n1,元日\n2,成人の日\n".getBytes(Charset.forName("Shift_JIS")));
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          id,name,price/1,Kite,1,50/2,Owl,2,75/        | 2 | 4 values
+          id,name,price,note/1,Kite,1,50,/2,Owl,2,/    | 2 | 5 values
+          id,name,price/1,Red/kite,5/2,Owl,7/          | 2 | --fill-short-rows
+          id,name,price/1,Kite,5/2,Ow                  | 3 | cut off
+          1,Kite,5/2,Owl,7,50/3,Jay,8/                 | 2 | 4 values
+          name,span/,cm/Kite,85/Owl,90/                | 2 | --header yes
+          name,size,size/bird,span,mass/Kite,8,1/Owl,9,2/ | 2 | --header yes
+          name,n/Kite,3/Owl,4/Total,7/                 | 4 | --skip-footer
+          id,name,n/1,Kite,3/2,Owl,4/,,/Source: Ann,,/ | 5 | --skip-footer
+          """)
+  void namesTheLineThatBreaksTheShapeOfATable(String lines, int line, String advice) {
+    assertThatThrownBy(() -> read("a.csv", lines.replace('/', '\n')))
+        .hasMessageContainingAll("line " + line + ":", advice);
+  }
 
-    assertThat(imported.column("text").stringAt(1)).isEqualTo("成人の日");
+  @Test
+  void fillsShortRowsAndSkipsAFooterOnRequest() throws IOException {
+    ReadOptions options = new ReadOptions(null, null, null, null, null, 1, null, true);
+    Imported imported = read("a.csv", "name,n\nKite\nOwl,4\nTotal,4\n", options, Map.of());
+
+    assertThat(imported.column("n").rows()).isEqualTo(2);
+    assertThat(imported.column("n").isNull(0)).isTrue();
+  }
+
+  @Test
+  void dropsTheSpacesThatFollowEveryDelimiter() throws IOException {
+    assertThat(rowsOf("a.csv", "id, city\n1, `Boston, MA`\n")).isEqualTo("{id:1,city:Boston, MA}");
+    assertThat(rowsOf("a.csv", "id,code\n1,  pass\n2,if\n"))
+        .isEqualTo("{id:1,code:  pass}{id:2,code:if}");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {"a.csv|a,b/|,", "a.jsonl|{\"a\": [|{},"})
+  void rejectsARowOfMillionsOfValues(String name, String start, String value) {
+    assertThatThrownBy(() -> read(name, start.replace('/', '\n') + value.repeat(5_000_000)))
+        .hasMessageContaining("4000000 separators");
+  }
+
+  @Test
+  void keepsTheDigitsOfAJsonNumber() throws IOException {
+    Imported imported = read("a.jsonl", "{\"vec\": [1, 2], \"x\": 12345678901234567.89}");
+
+    assertThat(imported.column("x").stringAt(0)).isEqualTo("12345678901234567.89");
   }
 }

@@ -22,6 +22,9 @@ class SecretsTest {
                 "secrets.yaml.gz",
                 "client_secret_12.json",
                 "_netrc",
+                "root-password",
+                "cluster-secret",
+                "s3-secret-key",
                 "id_ed25519",
                 "app.env.qa",
                 "prod.env.1",
@@ -75,5 +78,27 @@ class SecretsTest {
                 "id_rsa.pub",
                 "main.tf"))
         .noneMatch(name -> Secrets.isSecretFile(Path.of(name)));
+  }
+
+  @Test
+  void recognizesCredentialsButNotTheirPlaceholders() {
+    Path yaml = Path.of("elanus.yaml");
+
+    assertThat(
+            List.of(
+                "main: {apikey: \"abc\"}",
+                "common.security.defaultRootPassword: hunter",
+                "  secret: 0f3a",
+                "key = 'AKIA" + "B".repeat(16) + "'"))
+        .allMatch(text -> Secrets.containsCredential(yaml, text));
+    assertThat(
+            List.of(
+                "main: {apikey: \"YOUR_API_KEY\"}",
+                "rootPassword: \"\"",
+                "apikey: ${KEY}",
+                "password: Passwort",
+                "existingSecret: s3",
+                "AKIAIOSFODNN7EXAMPLE"))
+        .noneMatch(text -> Secrets.containsCredential(yaml, text));
   }
 }

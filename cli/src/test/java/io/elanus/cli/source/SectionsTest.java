@@ -166,7 +166,7 @@ final class SectionsTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "Bird\tSpan\tMass\nWren\t1\t2\n\nOwls\tsee below\tvaries",
+        "Bird\tSpan\tMass\nWren\t1\t2\nOwls\tsee below\tvaries",
         "Bird:\tSpan:\tMass:\nOwl\twide\tvaries"
       })
   void aDataRowWithoutNumbersIsNotTheHeader(String top) {
@@ -277,5 +277,40 @@ final class SectionsTest {
                   .map(word -> "w" + word + "w")
                   .collect(Collectors.toList()));
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "3, '', 'Clerk\tAge', 'Ann\t%d'",
+    "49, 'Staff\n', 'Clerk\tAge', 'Ann\t%d'",
+    "200, '', 'Clerk\tAge\tRoom', 'Ann\t%d\t7'",
+    "200, '', 'Clerk\t2024', 'Ann\t%d'",
+    "200, '', 'Clerk\tRoom', 'Ann\tA%d'"
+  })
+  void aSecondTableHasItsOwnHeader(int firstRows, String title, String header, String row) {
+    String rows =
+        IntStream.range(0, 200).mapToObj(row::formatted).collect(Collectors.joining("\n"));
+    String first = "Product\tPrice\n" + "Pump\t5\n".repeat(firstRows);
+
+    assertThat(sheet(first + "\n" + title + header + "\n" + rows))
+        .filteredOn(text -> text.contains("Ann"))
+        .hasSizeGreaterThan(1)
+        .allMatch(text -> text.contains("| " + header.replace("\t", " | ") + " |\n| Ann"))
+        .noneMatch(text -> text.contains("Price") && firstRows > 3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"Kite\t85\n\n", "\nKites\nKite\t85\nKite\t86\n", "Kite\tWales\n\n"})
+  void aTableContinuesAfterEmptyRows(String rows) {
+    assertThat(sheet("Bird\tSpan\nOwl\t1\n" + rows.repeat(200)))
+        .allMatch(text -> text.startsWith("Birds\n| Bird | Span |"));
+  }
+
+  @Test
+  void theTextOfATableIsSplitWithoutLoss() {
+    String text = PARAGRAPH.repeat(9);
+
+    assertThat(String.join(" ", Passages.split(text))).isEqualTo(text);
+    assertThat(Passages.split("西".repeat(900))).map(String::length).containsExactly(400, 400, 100);
   }
 }

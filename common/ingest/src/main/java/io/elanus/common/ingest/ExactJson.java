@@ -3,6 +3,8 @@ package io.elanus.common.ingest;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import java.math.BigDecimal;
+import java.math.MathContext;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 import tools.jackson.core.exc.StreamReadException;
@@ -20,7 +22,16 @@ public enum ExactJson {
   /// Preserves the digits of numbers. The resulting tree is only suitable for serialization.
   VERBATIM,
   FLOAT,
-  DOUBLE;
+  DOUBLE,
+
+  /// Like [#DOUBLE], but see [#lossless]. For speed, that does not apply to the rest of a long list
+  /// of numbers, which is a vector.
+  LOSSLESS;
+
+  private static final int LOSSLESS_ELEMENTS = 16;
+
+  /// A `double` keeps any number of this many digits.
+  private static final int SAFE_DIGITS = 15;
 
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
@@ -69,7 +80,11 @@ public enum ExactJson {
       case START_ARRAY -> {
         ArrayNode array = NODES.arrayNode();
         while (parser.nextToken() != JsonToken.END_ARRAY) {
-          array.add(read(parser));
+          boolean rounds =
+              this == LOSSLESS
+                  && array.size() >= LOSSLESS_ELEMENTS
+                  && parser.hasToken(JsonToken.VALUE_NUMBER_FLOAT);
+          array.add((rounds ? DOUBLE : this).read(parser));
         }
         yield array;
       }
@@ -90,6 +105,28 @@ public enum ExactJson {
       case VERBATIM -> NODES.rawValueNode(new RawValue(digits));
       case FLOAT -> NODES.numberNode(NumberInput.parseFloat(digits, /* useFastParser= */ true));
       case DOUBLE -> NODES.numberNode(NumberInput.parseDouble(digits, /* useFastParser= */ true));
+      case LOSSLESS -> {
+        JsonNode rounded = DOUBLE.real(digits);
+        double value = rounded.doubleValue();
+        yield digits.length() <= SAFE_DIGITS || value == 0 || Double.isInfinite(value)
+            ? rounded
+            : lossless(new BigDecimal(digits));
+      }
     };
+  }
+
+  /// Returns a `double` if printing that with as many digits gives `number` again, and otherwise a
+  /// decimal.
+  public static JsonNode lossless(BigDecimal number) {
+    double rounded = number.doubleValue();
+    boolean isKept =
+        Double.isFinite(rounded)
+            && ((number.precision() <= SAFE_DIGITS && Math.abs(rounded) >= Double.MIN_NORMAL)
+                || BigDecimal.valueOf(rounded).compareTo(number) == 0
+                || new BigDecimal(rounded)
+                        .round(new MathContext(number.precision()))
+                        .compareTo(number)
+                    == 0);
+    return isKept ? NODES.numberNode(rounded) : NODES.numberNode(number);
   }
 }

@@ -10,28 +10,30 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import javax.xml.parsers.SAXParser;
 import org.apache.pdfbox.Loader;
 import org.apache.pdfbox.pdmodel.PDDocument;
 import org.apache.tika.exception.TikaException;
-import org.apache.tika.extractor.EmbeddedDocumentExtractor;
+import org.apache.tika.extractor.DocumentSelector;
 import org.apache.tika.io.TikaInputStream;
 import org.apache.tika.metadata.Metadata;
 import org.apache.tika.metadata.TikaCoreProperties;
+import org.apache.tika.metadata.TikaCoreProperties.EmbeddedResourceType;
 import org.apache.tika.parser.AutoDetectParser;
-import org.apache.tika.parser.EmptyParser;
 import org.apache.tika.parser.ParseContext;
 import org.apache.tika.parser.Parser;
 import org.apache.tika.parser.epub.EpubParser;
+import org.apache.tika.parser.html.JSoupParser;
 import org.apache.tika.parser.microsoft.OfficeParser;
-import org.apache.tika.parser.microsoft.OfficeParserConfig;
 import org.apache.tika.parser.microsoft.ooxml.OOXMLParser;
+import org.apache.tika.parser.microsoft.rtf.RTFParser;
 import org.apache.tika.parser.odf.OpenDocumentParser;
 import org.apache.tika.parser.pdf.PDFParser;
 import org.apache.tika.parser.pdf.PDFParserConfig;
+import org.apache.tika.parser.txt.TXTParser;
 import org.apache.tika.sax.BodyContentHandler;
 import org.xml.sax.SAXException;
+import org.xml.sax.helpers.XMLFilterImpl;
 
 /// Extracts the text of one file after another with Apache Tika. It runs in a process of its own,
 /// because a parser can be neither interrupted nor limited in its memory.
@@ -42,6 +44,9 @@ import org.xml.sax.SAXException;
 public final class DocumentWorker {
   /// The status of `timeout(1)`.
   private static final int TIMED_OUT = 124;
+
+  /// Deleted text and the numbers of notes are no part of the text around them.
+  private static final Set<String> HIDDEN_IN_ODT = Set.of("tracked-changes", "note-citation");
 
   private DocumentWorker() {}
 
@@ -96,30 +101,43 @@ public final class DocumentWorker {
     }
     Metadata metadata = new Metadata();
     metadata.set(TikaCoreProperties.RESOURCE_NAME_KEY, String.valueOf(file.getFileName()));
-    ParseContext context = new ParseContext();
-    context.set(Parser.class, EmptyParser.INSTANCE);
-    Supplier<String> type = () -> String.valueOf(metadata.get("Content-Type"));
-    ExtractedText text = new ExtractedText(() -> type.get().matches(".*(excel|spreadsheet).*"));
+    ExtractedText text = new ExtractedText();
     if (OpenDocumentPages.canRead(file)) {
       OpenDocumentPages.read(file, text);
       return text.finish();
+    } else if (Workbooks.canRead(file)) {
+      Workbooks.read(file, text);
+      return text.finish();
     }
-    context.set(EmbeddedDocumentExtractor.class, new InsertedDocuments(text));
+    ParseContext context = new ParseContext();
+    // Report generators insert HTML into the body of a Word file. Attachments are not read.
+    context.set(
+        DocumentSelector.class,
+        part ->
+            EmbeddedResourceType.ALTERNATE_FORMAT_CHUNK
+                .name()
+                .equals(part.get(TikaCoreProperties.EMBEDDED_RESOURCE_TYPE)));
+    context.set(
+        Parser.class,
+        new AutoDetectParser(
+            new JSoupParser(), new RTFParser(), new OOXMLParser(), new TXTParser()));
     exposeStructure(file, context, text);
     try (TikaInputStream content = TikaInputStream.get(file)) {
       parser.parse(content, new BodyContentHandler(text), metadata, context);
     }
-    if (type.get().equals("application/pdf")) {
+    String type = String.valueOf(metadata.get("Content-Type"));
+    if (type.equals("application/pdf")) {
       try (PDDocument document = Loader.loadPDF(file.toFile())) {
-        SidewaysText.restore(document, text.pages());
         Margins.mark(text.pages());
         PdfOutline.addHeadings(document, text.pages());
       }
       BrokenWords.join(text.pages());
-    } else if (type.get().matches(".*(powerpoint|presentationml).*")) {
+    } else if (type.matches(".*(powerpoint|presentationml).*")) {
       Slides.addTitles(file, text.pages());
-    } else if (type.get().equals("application/vnd.ms-excel")) {
-      PrintCodes.remove(file, text.pages());
+    } else if (type.matches(".*(excel|spreadsheet).*")) {
+      // Its hidden sheets would be read.
+      throw new IOException(
+          "it is a workbook under another name or in an old format; save it as .xlsx");
     }
     return text.finish();
   }
@@ -131,16 +149,7 @@ public final class DocumentWorker {
           SAXParser.class,
           new FilteringParser(WordHeadings.HIDDEN, new WordHeadings(text)::newFilter));
     } else if (file.toString().matches("(?is).*\\.o[dt]t")) {
-      context.set(
-          SAXParser.class,
-          new FilteringParser(OpenDocumentAsides.HIDDEN, () -> new OpenDocumentAsides(text)));
-    } else if (file.toString().matches("(?is).*\\.xl[st][xm]")) {
-      context.set(SAXParser.class, new FilteringParser(Set.of(), () -> new MissingRows(text)));
-    } else if (file.toString().matches("(?is).*\\.xl[st]")) {
-      // This format has at most 65,536 rows, so each missing one can be written.
-      OfficeParserConfig config = new OfficeParserConfig();
-      config.setIncludeMissingRows(true);
-      context.set(OfficeParserConfig.class, config);
+      context.set(SAXParser.class, new FilteringParser(HIDDEN_IN_ODT, XMLFilterImpl::new));
     }
   }
 
@@ -155,7 +164,7 @@ public final class DocumentWorker {
         new PDFParser(config),
         new OOXMLParser(),
         new OfficeParser(),
-        RtfInput.newParser(),
+        new RTFParser(),
         new OpenDocumentParser(),
         new EpubParser());
   }

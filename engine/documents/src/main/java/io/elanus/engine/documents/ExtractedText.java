@@ -2,12 +2,8 @@ package io.elanus.engine.documents;
 
 import java.text.Normalizer;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import org.apache.tika.sax.XHTMLContentHandler;
 import org.xml.sax.Attributes;
@@ -22,9 +18,6 @@ import org.xml.sax.helpers.DefaultHandler;
 ///   all empty rows between two others;
 /// - `s` follows a line, and starts another spelling of its last word.
 ///
-/// An aside, such as a footnote, a comment or a text box, follows the line that it interrupts, so
-/// that it is neither a part of a heading nor attached to a word.
-///
 /// Not thread-safe.
 final class ExtractedText extends DefaultHandler {
   /// Counts as white space, so that a mark does not change the text around it.
@@ -33,15 +26,8 @@ final class ExtractedText extends DefaultHandler {
   static final String SOFT_HYPHEN = "\u00ad";
 
   private static final int MAX_CHARS = 16_000_000;
-  private static final Set<String> PAGES = Set.of("page", "slide", "sheet", "slide-content");
+  private static final Set<String> PAGES = Set.of("page", "slide", "slide-content");
   private static final Set<String> ASIDES = Set.of("footnote", "endnote", "comment");
-
-  /// Elements of an EPUB file: those without visible text, and blocks after which Tika writes no
-  /// line feed.
-  private static final Set<String> CODE = Set.of("script", "style");
-
-  private static final Set<String> SECTIONS =
-      Set.of("section", "article", "aside", "header", "footer", "nav", "figure", "figcaption");
 
   private static final Pattern HEADING = Pattern.compile("h[1-6]");
   private static final Pattern LIGATURE = Pattern.compile("[\ufb00-\ufb06]");
@@ -49,22 +35,14 @@ final class ExtractedText extends DefaultHandler {
   /// Tika turns the soft hyphens of a `.doc` file into spaces of zero width.
   private static final Pattern INVISIBLE = Pattern.compile("\u00ad|(?<=\\p{IsLatin})\u200b");
 
-  private final BooleanSupplier isWorkbook;
   private final List<Line> beforePages = new ArrayList<>();
   private final List<List<Line>> pages = new ArrayList<>();
 
-  /// The places of the inserted documents by their ids, for the file and for each inserted document
-  /// that is being read, whose ids are its own.
-  private final List<Map<String, Line>> insertions = new ArrayList<>(List.of(new HashMap<>()));
-
   private final StringBuilder line = new StringBuilder();
-  private final StringBuilder asides = new StringBuilder();
-  private int asideDepth;
   private int kind = Line.TEXT;
   private int cellStart;
   private long chars;
   private boolean isAnnotation;
-  private boolean isCode;
   private boolean followsEmptyRow;
 
   /// Whether a line feed would only repeat the end of the previous line.
@@ -72,19 +50,6 @@ final class ExtractedText extends DefaultHandler {
 
   /// A slide of a `.ppt` file has both classes, and one of a `.pptx` file only the second.
   private String pageClass = "";
-
-  /// Creates a handler that asks `isWorkbook` once the parser has detected the type of the file.
-  ExtractedText(BooleanSupplier isWorkbook) {
-    this.isWorkbook = isWorkbook;
-  }
-
-  /// Returns the lines of a plain text, normalized like those from Tika.
-  static List<Line> linesOf(String plain) {
-    ExtractedText text = new ExtractedText(() -> false);
-    text.startPage();
-    text.append(plain);
-    return text.pages().getFirst();
-  }
 
   static void checkLength(long chars) {
     if (chars > MAX_CHARS) {
@@ -95,11 +60,9 @@ final class ExtractedText extends DefaultHandler {
   @Override
   public void startElement(String uri, String name, String qualifiedName, Attributes attributes) {
     String type = String.valueOf(attributes.getValue("class"));
-    isCode = CODE.contains(name);
-    if (asideDepth > 0 || (name.equals("div") && ASIDES.contains(type))) {
-      if (name.equals("div")) {
-        startAside();
-      }
+    if (name.equals("div") && ASIDES.contains(type)) {
+      // A note is no part of a heading.
+      startLine(Line.TEXT);
     } else if (name.equals("div")
         && PAGES.contains(type)
         && (pageClass.isEmpty() || pageClass.equals(type))) {
@@ -108,12 +71,8 @@ final class ExtractedText extends DefaultHandler {
     } else if (name.equals("div") && type.matches("annotation|artifact.*")) {
       startLine(Line.TEXT);
       isAnnotation = true;
-    } else if (name.equals("tr") && isWorkbook.getAsBoolean()) {
-      startLine(Line.ROW);
     } else if (kind == Line.TEXT && HEADING.matcher(name).matches()) {
       startLine(name.charAt(1) - '0');
-    } else if (kind == Line.TEXT && SECTIONS.contains(name)) {
-      startLine(Line.TEXT);
     } else if (XHTMLContentHandler.ENDLINE.contains(name) && endsWithWord()) {
       // Tika writes a line feed after such a block, but none before it.
       if (kind == Line.TEXT) {
@@ -130,27 +89,14 @@ final class ExtractedText extends DefaultHandler {
 
   @Override
   public void endElement(String uri, String name, String qualifiedName) {
-    isCode = false;
-    if (asideDepth > 0) {
-      if (name.equals("div")) {
-        endAside();
-        // Tika's line feed after the element does not end the surrounding line.
-        hasEndedLine = true;
-      }
-    } else if (kind == Line.ROW ? name.equals("tr") : HEADING.matcher(name).matches()) {
-      startLine(Line.TEXT);
-    } else if (kind == Line.ROW && name.equals("td")) {
-      endCell();
-    } else if (kind == Line.TEXT && SECTIONS.contains(name)) {
+    if (HEADING.matcher(name).matches()) {
       startLine(Line.TEXT);
     }
   }
 
   @Override
   public void characters(char[] characters, int start, int length) {
-    if (!isCode) {
-      append(new String(characters, start, length));
-    }
+    append(new String(characters, start, length));
   }
 
   @Override
@@ -165,6 +111,14 @@ final class ExtractedText extends DefaultHandler {
     isAnnotation = false;
   }
 
+  /// Starts a page with a heading. A hidden sheet has no `name`, but keeps its number.
+  void startSheet(String name) {
+    startPage();
+    startLine(1);
+    append(name);
+    startLine(Line.TEXT);
+  }
+
   /// Ends the current line, and starts one of a [Line#kind].
   void startLine(int next) {
     if (!line.toString().isBlank()) {
@@ -173,7 +127,6 @@ final class ExtractedText extends DefaultHandler {
       addEmptyRow();
     }
     line.setLength(0);
-    appendAsides();
     cellStart = 0;
     hasEndedLine = true;
     kind = next;
@@ -184,55 +137,6 @@ final class ExtractedText extends DefaultHandler {
     followsEmptyRow = true;
   }
 
-  /// Holds back the text until the matching [#endAside]. Asides can be nested.
-  void startAside() {
-    asideDepth++;
-  }
-
-  void endAside() {
-    asides.append('\n');
-    if (--asideDepth == 0 && kind == Line.TEXT && line.isEmpty()) {
-      appendAsides();
-    }
-  }
-
-  private void appendAsides() {
-    if (asideDepth == 0 && !asides.isEmpty()) {
-      String text = asides.toString().strip();
-      asides.setLength(0);
-      kind = Line.TEXT;
-      append(text.isEmpty() ? "" : text + "\n");
-    }
-  }
-
-  /// Notes the place of the document with the relationship `id`, in a file without pages.
-  void markInsertion(String id) {
-    startLine(Line.TEXT);
-    Line mark = new Line(Line.TEXT, "");
-    // Tika scans the body a second time, without writing its text.
-    if (insertions.getLast().putIfAbsent(id, mark) == null) {
-      beforePages.add(mark);
-    }
-  }
-
-  /// Starts an inserted document, and returns the index of its first line.
-  int startInsertion() {
-    startLine(Line.TEXT);
-    insertions.add(new HashMap<>());
-    return beforePages.size();
-  }
-
-  /// Moves the lines from the index `first` on to the place that was marked for `id`, if any.
-  void endInsertion(String id, int first) {
-    startLine(Line.TEXT);
-    insertions.removeLast();
-    int end = beforePages.size();
-    int place = beforePages.indexOf(insertions.getLast().remove(id));
-    if (place >= 0 && place < first) {
-      Collections.rotate(beforePages.subList(place, end), end - first);
-    }
-  }
-
   void endCell() {
     checkLength(++chars);
     line.replace(cellStart, line.length(), Line.onOneLine(line.substring(cellStart)) + "\t");
@@ -240,11 +144,6 @@ final class ExtractedText extends DefaultHandler {
   }
 
   void append(String part) {
-    if (asideDepth > 0) {
-      checkLength(chars + asides.length() + part.length());
-      asides.append(part);
-      return;
-    }
     chars += part.length();
     checkLength(chars);
     for (int i = 0; i < part.length(); i++) {
@@ -253,7 +152,6 @@ final class ExtractedText extends DefaultHandler {
         line.append((next == '\f' || next == '\n' || next == '\r' || next == MARK) ? ' ' : next);
       } else if (next == '\r' || !hasEndedLine) {
         endLine();
-        appendAsides();
       }
       hasEndedLine = next == '\r';
     }

@@ -34,15 +34,11 @@ final class HtmlText implements NodeVisitor {
 
   static String read(Path file, String encoding) throws IOException {
     HtmlText html = new HtmlText();
-    Jsoup.parse(file, encoding, /* baseUri= */ "", newParser().setTrackPosition(true))
-        .traverse(html);
+    // In HTML, a tag of XHTML such as `<script/>` would stay open, and hide the rest of the file.
+    Parser parser =
+        Parser.htmlParser().tagSet(TagSet.Html().onNewTag(tag -> tag.set(Tag.SelfClose)));
+    Jsoup.parse(file, encoding, /* baseUri= */ "", parser.setTrackPosition(true)).traverse(html);
     return html.text.toString();
-  }
-
-  /// Returns a parser that accepts XHTML. In HTML, a tag such as `<script/>` stays open, and hides
-  /// the rest of the file.
-  static Parser newParser() {
-    return Parser.htmlParser().tagSet(TagSet.Html().onNewTag(tag -> tag.set(Tag.SelfClose)));
   }
 
   @Override
@@ -85,7 +81,7 @@ final class HtmlText implements NodeVisitor {
   }
 
   /// Returns whether the words of `node` are separate from those around it.
-  static boolean separates(@Nullable Node node) {
+  private static boolean separates(@Nullable Node node) {
     return node instanceof Element element
         && (element.isBlock() || SEPARATE.contains(element.normalName()));
   }

@@ -5,8 +5,11 @@ import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import org.apache.poi.poifs.filesystem.FileMagic;
@@ -17,18 +20,23 @@ import org.xml.sax.Attributes;
 import org.xml.sax.SAXException;
 import org.xml.sax.helpers.DefaultHandler;
 
-/// Reads the sheets of an `.ods` file or the slides of an `.odp` file. Tika's events have neither
-/// their bounds nor their names, and omit the cells that a merged one covers.
+/// Reads the visible sheets of an `.ods` file or the slides of an `.odp` file. Tika's events have
+/// neither their bounds nor their names, and omit the cells that a merged one covers.
 final class OpenDocumentPages extends DefaultHandler {
   private static final String NAMESPACE = "urn:oasis:names:tc:opendocument:xmlns:";
   private static final String TABLE = NAMESPACE + "table:1.0";
   private static final String TEXT = NAMESPACE + "text:1.0";
   private static final String DRAWING = NAMESPACE + "drawing:1.0";
+  private static final String OFFICE = NAMESPACE + "office:1.0";
   private static final int MAX_COLUMNS = 16_384;
 
   private final ExtractedText text;
   private final StringBuilder content = new StringBuilder();
   private final List<String> cells = new ArrayList<>();
+  private final Set<String> hiddenStyles = new HashSet<>();
+  private String style = "";
+  private UnaryOperator<String> cellText = shown -> shown;
+  private boolean isHidden;
   private boolean isWorkbook;
   private boolean isInRow;
   private boolean isTitle;
@@ -64,7 +72,12 @@ final class OpenDocumentPages extends DefaultHandler {
   @Override
   public void startElement(String uri, String name, String qualifiedName, Attributes attributes) {
     isWorkbook |= name.equals("spreadsheet");
-    if (uri.equals(TEXT)) {
+    if (name.equals("style")) {
+      style = String.valueOf(attributes.getValue(uri, "name"));
+    } else if (name.equals("table-properties")
+        && "false".equals(attributes.getValue(TABLE, "display"))) {
+      hiddenStyles.add(style);
+    } else if (uri.equals(TEXT)) {
       paragraphs += name.matches("[ph]") ? 1 : 0;
       content.append(name.matches("s|tab") ? " " : name.equals("line-break") ? "\n" : "");
     } else if (uri.equals(DRAWING) && name.equals("page")) {
@@ -73,15 +86,22 @@ final class OpenDocumentPages extends DefaultHandler {
     } else if (uri.equals(DRAWING) && name.equals("frame") && !isWorkbook) {
       isTitle = "title".equals(attributes.getValue(NAMESPACE + "presentation:1.0", "class"));
     } else if (uri.equals(TABLE) && name.equals("table") && ++tables == 1 && isWorkbook) {
-      text.startPage();
-      text.startLine(1);
-      text.append(Objects.requireNonNullElse(attributes.getValue(TABLE, "name"), ""));
-      text.startLine(Line.TEXT);
+      isHidden = hiddenStyles.contains(attributes.getValue(TABLE, "style-name"));
+      text.startSheet(
+          isHidden ? "" : Objects.requireNonNullElse(attributes.getValue(TABLE, "name"), ""));
     } else if (isOfSheet(uri) && name.equals("table-row")) {
       isInRow = true;
       rowRepeats = repeats(attributes, "rows");
     } else if (isOfSheet(uri) && name.endsWith("table-cell")) {
       cellRepeats = Math.min(MAX_COLUMNS, repeats(attributes, "columns"));
+      String date = attributes.getValue(OFFICE, "date-value");
+      String number = attributes.getValue(OFFICE, "value");
+      boolean isPercent = "percentage".equals(attributes.getValue(OFFICE, "value-type"));
+      cellText =
+          shown ->
+              number == null
+                  ? Objects.requireNonNullElse(date, shown)
+                  : CellText.exact(number, shown.strip(), isPercent);
     }
   }
 
@@ -108,13 +128,14 @@ final class OpenDocumentPages extends DefaultHandler {
     } else if (isOfSheet(uri) && name.equals("table-row")) {
       endRow();
     } else if (isOfSheet(uri) && name.endsWith("table-cell")) {
-      endCell(takeContent());
+      String shown = takeContent();
+      endCell(isHidden ? "" : cellText.apply(shown));
     }
   }
 
   @Override
   public void characters(char[] characters, int start, int length) {
-    if (paragraphs > 0) {
+    if (paragraphs > 0 && !isHidden) {
       ExtractedText.checkLength((long) content.length() + length);
       content.append(characters, start, length);
     }

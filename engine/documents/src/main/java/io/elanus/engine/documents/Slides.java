@@ -26,7 +26,7 @@ import org.xml.sax.SAXException;
 
 /// Marks the titles of the slides of a PowerPoint file, which Tika does not tell from other text.
 final class Slides {
-  static final String RELATIONSHIPS =
+  private static final String RELATIONSHIPS =
       "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
 
   private Slides() {}

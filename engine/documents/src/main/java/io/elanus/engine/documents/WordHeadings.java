@@ -13,8 +13,7 @@ import org.xml.sax.helpers.XMLFilterImpl;
 
 /// Marks the paragraphs of a `.docx` file that have an outline level as headings. Tika goes by the
 /// names of styles and does not report the levels, so this class watches the XML while Tika reads
-/// first the styles and then the paragraphs. It also marks text boxes, which Tika does not delimit,
-/// and the places of [InsertedDocuments].
+/// first the styles and then the paragraphs. It also marks text boxes, which Tika does not delimit.
 ///
 /// Not thread-safe.
 final class WordHeadings {
@@ -74,9 +73,7 @@ final class WordHeadings {
       } else if (isBody && depth == 1 && name.equals("outlineLvl")) {
         level = parseLevel(value);
       } else if (name.equals("txbxContent")) {
-        text.startAside();
-      } else if (name.equals("altChunk")) {
-        text.markInsertion(String.valueOf(attributes.getValue(Slides.RELATIONSHIPS, "id")));
+        text.startLine(Line.TEXT);
       } else if (name.equals("style")) {
         style = Objects.requireNonNullElse(attributes.getValue(uri, "styleId"), "");
       } else if (!style.isEmpty() && depth == 0) {
@@ -109,7 +106,7 @@ final class WordHeadings {
         level = Line.TEXT;
         text.startLine(level);
       } else if (name.equals("txbxContent")) {
-        text.endAside();
+        text.startLine(level);
       }
       depth -= NESTING.matcher(name).matches() ? 1 : 0;
     }

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class BrokenWordsTest {
   /// In the argument and the result, `/` ends a line, `¶` a page, and `=` starts another spelling.
   private static String join(String pages) {
-    ExtractedText text = new ExtractedText(() -> false);
+    ExtractedText text = new ExtractedText();
     for (String page : pages.split("¶", -1)) {
       text.startPage();
       text.append(page.replace('/', '\n'));

@@ -3,21 +3,19 @@ package io.elanus.engine.documents;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import org.apache.poi.hslf.usermodel.HSLFSlide;
 import org.apache.poi.hslf.usermodel.HSLFSlideShow;
+import org.apache.poi.hssf.record.DateWindow1904Record;
+import org.apache.poi.hssf.usermodel.HSSFCell;
 import org.apache.poi.hssf.usermodel.HSSFClientAnchor;
 import org.apache.poi.hssf.usermodel.HSSFRichTextString;
 import org.apache.poi.hssf.usermodel.HSSFSheet;
@@ -32,12 +30,14 @@ import org.xml.sax.helpers.AttributesImpl;
 
 /// `test_folders.py` covers more of PDF and of the XML formats of Microsoft Office.
 final class DocumentWorkerTest {
+  private static final String RELATIONSHIPS =
+      "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
   private static final String UNKNOWN_TYPE = "application/octet-stream";
 
   /// The body of a `.docx` file that inserts a document between two paragraphs.
   private static final String REPORT =
       "<w:p><w:r><w:t>Report</w:t></w:r></w:p>"
-          + "<w:altChunk xmlns:r='%s' r:id='a'/>".formatted(Slides.RELATIONSHIPS)
+          + "<w:altChunk xmlns:r='%s' r:id='a'/>".formatted(RELATIONSHIPS)
           + "<w:p><w:r><w:t>End</w:t></w:r></w:p>";
 
   @TempDir Path directory;
@@ -138,47 +138,6 @@ final class DocumentWorkerTest {
     return file;
   }
 
-  /// Returns a page with sideways lines in 10-point Courier, which has the letters of Hebrew at the
-  /// codes of `a` to `d`, and at `e` one glyph for a letter with its vowel point.
-  private Path sidewaysPdf(String... lines) throws IOException {
-    String text =
-        "BT /F 10 Tf 12 TL 0 1 -1 0 300 100 Tm (%s) Tj ET"
-            .formatted(String.join(") Tj T* (", lines));
-    String content =
-        """
-        %%PDF-1.4
-        1 0 obj << /Type /Catalog /Pages 2 0 R >> endobj
-        2 0 obj << /Type /Pages /Kids [3 0 R] /Count 1 >> endobj
-        3 0 obj << /Type /Page /Parent 2 0 R /MediaBox [0 0 595 842] /Contents 5 0 R
-          /Resources << /Font << /F 4 0 R >> >> >> endobj
-        4 0 obj << /Type /Font /Subtype /Type1 /BaseFont /Courier /FirstChar 32 /LastChar 101 /Widths [%s]
-          /Encoding << /Differences [97 /uni05E9 /uni05DC /uni05D5 /uni05DD /lamedholam] >> >> endobj
-        5 0 obj << /Length %d >> stream
-        %s
-        endstream endobj
-        trailer << /Root 1 0 R >>
-        %%%%EOF
-        """
-            .formatted("600 ".repeat(70), text.length(), text);
-    return Files.writeString(directory.resolve("a.pdf"), content);
-  }
-
-  @Test
-  void shortSidewaysLinesInAMonospacedFontStaySeparate() throws Exception {
-    assertThat(linesOf(sidewaysPdf("EAST", "LEEDS STORE", "100", "250")))
-        .containsExactly("\f", "EAST", "LEEDS STORE", "100", "250");
-  }
-
-  @Test
-  void sidewaysTextIsReadFromRightToLeftIfItsScriptIs() throws Exception {
-    assertThat(linesOf(sidewaysPdf("120 dcba"))).contains("שלום 120").doesNotContain("120 םולש");
-  }
-
-  @Test
-  void sidewaysGlyphKeepsTheOrderOfItsCharacters() throws Exception {
-    assertThat(linesOf(sidewaysPdf("120 dcea"))).contains("של\u05b9ום 120");
-  }
-
   @Test
   void headingsOfADocxFileAreTheParagraphsWithAnOutlineLevel() throws Exception {
     String styles =
@@ -206,14 +165,14 @@ final class DocumentWorkerTest {
   }
 
   @Test
-  void textBoxesOfADocxFileFollowTheirParagraph() throws Exception {
+  void textBoxesOfADocxFileAreNoPartOfTheirParagraph() throws Exception {
     String box =
         "<w:r><w:pict><w:txbxContent><w:p><w:r><w:t>Box</w:t></w:r></w:p></w:txbxContent></w:pict></w:r>";
-    String content = "<w:r><w:t>Red</w:t></w:r>" + box + "<w:r><w:t>start</w:t></w:r></w:p>";
+    String content = box + "<w:r><w:t>Redstart</w:t></w:r></w:p>";
     String heading = "<w:p><w:pPr><w:outlineLvl w:val='0'/></w:pPr>";
 
     assertThat(linesOf(docxOf("", heading + content + "<w:p>" + content)))
-        .containsExactly("@1@Redstart", "Box", "Redstart", "Box");
+        .containsExactly("Box", "@1@Redstart", "Box", "Redstart");
   }
 
   @Test
@@ -223,67 +182,6 @@ final class DocumentWorkerTest {
     String body = "<w:p><w:del>" + box + "</w:del><w:r><w:t>Kites</w:t></w:r></w:p>";
 
     assertThat(linesOf(docxOf("", body))).containsExactly("Kites");
-  }
-
-  @Test
-  void shapesAndAlternativeTextsOfAnOdtFileAreNotAPartOfAHeading() throws Exception {
-    String image =
-        "<d:frame><desc xmlns='urn:oasis:names:tc:opendocument:xmlns:svg-compatible:1.0'>Photo</desc></d:frame>";
-    String shape = "<d:custom-shape><x:p>New</x:p></d:custom-shape>";
-    String body = "<text><x:h x:outline-level='1'>Red" + image + " kites" + shape + "</x:h></text>";
-
-    assertThat(linesOf(openDocument("a.odt", body)))
-        .containsExactly("@1@Red kites", "Photo", "New");
-  }
-
-  @Test
-  void documentInsertedIntoADocxFileIsReadOrRejected() throws Exception {
-    String html =
-        "<html><head><title>Draft</title></head><body><h1>Kites</h1><p>They hover</p></body></html>";
-    String archive =
-        "MIME-Version: 1.0\nContent-Type: multipart/related; boundary=b\n\n--b\n\nKites";
-
-    assertThat(linesOf(report(UNKNOWN_TYPE, html)))
-        .containsExactly("Report", "@1@Kites", "They hover", "End");
-    assertThat(linesOf(report(UNKNOWN_TYPE, "Plain words")))
-        .containsExactly("Report", "Plain words", "End");
-    assertThat(linesOf(report(UNKNOWN_TYPE, ""))).containsExactly("Report", "End");
-    assertThatThrownBy(() -> linesOf(report(UNKNOWN_TYPE, archive)))
-        .hasStackTraceContaining("save it again in Word");
-    assertThatThrownBy(() -> linesOf(report("text/html", archive)))
-        .hasStackTraceContaining("save it again in Word");
-    assertThatThrownBy(() -> linesOf(report("application/xml", "<?xml version='1.0'?><package/>")))
-        .hasStackTraceContaining("save it again in Word");
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "text/plain, P1 incident on Monday",
-    "text/plain, MZ Holdings",
-    "text/plain, Use <html> tags",
-    "text/html, Received: two pumps"
-  })
-  void insertedTextHasItsDeclaredTypeWhateverItStartsWith(String type, String text)
-      throws Exception {
-    assertThat(linesOf(report(type, text))).containsExactly("Report", text, "End");
-  }
-
-  @Test
-  void blocksOfInsertedHtmlAreSeparate() throws Exception {
-    String html =
-        "Kites<div class='page'>O<b>w</b>l<script>a</script>s</div><section>Wrens</section><main>Jays</main>Rooks<p>Crows";
-
-    assertThat(linesOf(report("text/html", html)))
-        .containsExactly("Report", "Kites", "Owls", "Wrens", "Jays", "Rooks", "Crows", "End");
-    assertThat(linesOf(report("text/html", "<h1>Red<div>kites</div></h1>")))
-        .containsExactly("Report", "@1@Red kites", "End");
-  }
-
-  @Test
-  void insertedHtmlCanLeaveItsBlocksOpen() throws Exception {
-    assertThat(linesOf(report("text/html", "<div>Kites".repeat(150))))
-        .filteredOn("Kites"::equals)
-        .hasSize(150);
   }
 
   @ParameterizedTest
@@ -297,104 +195,15 @@ final class DocumentWorkerTest {
         "<h2/>Red kites",
         "<!--[if gte mso 9]><xml><w:WordDocument></w:WordDocument></xml><![endif]-->Red kites"
       })
-  void htmlHasTheSameWordsInAFileAndInADocxFile(String html) throws Exception {
+  void htmlHasTheWordsThatABrowserShows(String html) throws Exception {
     List<String> file = linesOf(Files.writeString(directory.resolve("a.xhtml"), html));
-    List<String> inserted = linesOf(report("application/xhtml+xml", html));
 
     assertThat(String.join(" ", file).replaceAll(".*@[1-6]@@0@|@0@", "").strip())
         .isEqualTo("Red kites");
-    assertThat(String.join(" ", inserted)).isEqualTo("Report Red kites End");
-  }
-
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "Content-Type: text/html\nMIME-Version: 1.0\nContent-Transfer-Encoding: base64\n\nS2l0ZXM=",
-        "From: <Ann>\r\nContent-Transfer-Encoding: quoted-printable\r\n\r\n<p>Ki=\r\ntes</p>",
-        "<?xml version='1.0'?><pkg:package><w:p>Red</w:p><w:p>kites</w:p></pkg:package>",
-        "<?xml version='1.0'?><w:wordDocument xmlns:w='w'><w:p>Red</w:p><w:p>kites</w:p></w:wordDocument>"
-      })
-  void otherFormatThatIsDeclaredAsHtmlIsRejected(String content) {
-    assertThatThrownBy(() -> linesOf(report("text/html", content)))
-        .hasStackTraceContaining("save it again in Word");
   }
 
   @Test
-  void insertedDocxFileCanReuseTheIdsOfTheOuterOne() throws Exception {
-    String inner = Files.readString(report("text/plain", "Kites"), StandardCharsets.ISO_8859_1);
-
-    assertThat(linesOf(docxOf("", REPORT.replace("End", "Last"), UNKNOWN_TYPE, inner)))
-        .containsExactly("Report", "Report", "Kites", "End", "Last");
-  }
-
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "{\\rtf1 Red {\\b kites} hover}",
-        "{\\rtf1\\ansi{\\fonttbl{\\f0 Arial;}}{\\info{\\title Draft}}\\u82?ed {\\b kites} hover}",
-        "{\\rtf1{\\stylesheet{{\\*\\key}Normal;}}{\\info{\\title Draft}}{\\b Red} kites \\pard hover}",
-        "{\\rtf1{\\mmathPr}{\\info{\\title Draft}}\\plain Red kites hover}",
-        "{\\rtf1{\\fonttbl}{\\revtbl{Ann;}}{\\pgdsctbl{Standard;}}{\\author Ann}\\pard Red kites hover}"
-      })
-  void rtfFileKeepsItsFirstWords(String content) throws Exception {
-    assertRtfText(content, "Red kites hover");
-  }
-
-  /// A footnote gets a space on each side, also where the file has one.
-  @ParameterizedTest
-  @CsvSource({
-    "{\\rtf1\\pard Red{\\*\\footnote kites} hover}, Red kites  hover",
-    "{\\rtf1\\pard Red{{\\*\\footnote kites}} hover}, Red kites  hover",
-    "{\\rtf1\\pard Red{\\footnote kites} hover}, Red kites  hover",
-    "{\\rtf1\\pard Red {\\footnote\\pard {\\b kit}es}hover}, Red  kites hover",
-    "{\\rtf1\\pard Red {\\super{\\*\\footnote kites}}hover}, Red  kites hover"
-  })
-  void rtfFootnoteIsSeparateFromTheWordsAroundIt(String content, String text) throws Exception {
-    assertRtfText(content, text);
-  }
-
-  private void assertRtfText(String content, String text) throws Exception {
-    assertThat(linesOf(Files.writeString(directory.resolve("a.rtf"), content)))
-        .containsExactly(text);
-    assertThat(linesOf(Files.writeString(directory.resolve("a.doc"), content)))
-        .containsExactly(text);
-    assertThat(linesOf(report("application/rtf", content))).containsExactly("Report", text, "End");
-  }
-
-  /// With 65,520 bytes, the first block of the file ends within the start of the second table.
-  @ParameterizedTest
-  @ValueSource(ints = {40_000, 65_520, 300_000})
-  void rtfFileWithALongHeaderKeepsItsFirstWords(int tableBytes) throws Exception {
-    String colors = "{\\colortbl" + ";".repeat(tableBytes - 11) + "}";
-    String content = "{\\rtf1\\ansi" + colors + "{\\info{\\title Draft}}Red {\\b kites} hover}";
-
-    assertRtfText(content, "Red kites hover");
-  }
-
-  @Test
-  void rtfFileIsReadInBlocks() throws Exception {
-    AtomicInteger reads = new AtomicInteger();
-    InputStream file =
-        new ByteArrayInputStream(new byte[200_000]) {
-          @Override
-          public synchronized int read() {
-            reads.incrementAndGet();
-            return super.read();
-          }
-
-          @Override
-          public synchronized int read(byte[] buffer, int offset, int length) {
-            reads.incrementAndGet();
-            return super.read(buffer, offset, length);
-          }
-        };
-
-    assertThat(RtfInput.of(file).transferTo(OutputStream.nullOutputStream())).isEqualTo(200_000);
-    assertThat(reads).hasValueLessThan(100);
-  }
-
-  @Test
-  void sectionsOfAnEpubFileAreSeparateAndItsScriptsAreOmitted() throws Exception {
+  void blocksOfAnEpubFileAreSeparate() throws Exception {
     Map<String, String> parts = new LinkedHashMap<>();
     parts.put("mimetype", "application/epub+zip");
     parts.put("META-INF/container.xml", "<container><rootfile full-path='a.opf'/></container>");
@@ -407,8 +216,8 @@ final class DocumentWorkerTest {
     parts.put(
         "a.xhtml",
         """
-        <html xmlns="http://www.w3.org/1999/xhtml"><body><style>p {}</style>\
-        <section>Kites</section><section>Owls<script>fly()</script></section>\
+        <html xmlns="http://www.w3.org/1999/xhtml"><body>\
+        <section><p>Kites</p></section><p>Owls</p>\
         Wrens<div>Jays</div></body></html>
         """);
 
@@ -416,14 +225,11 @@ final class DocumentWorkerTest {
   }
 
   @Test
-  void onlyThePageHeadersOfAnXlsFileHaveCodes() throws Exception {
+  void textBoxesOfAnXlsFileFollowItsCells() throws Exception {
     Path file = directory.resolve("a.xls");
     try (HSSFWorkbook book = new HSSFWorkbook()) {
       HSSFSheet sheet = book.createSheet("Birds");
       sheet.createRow(0).createCell(0).setCellValue("&Kite");
-      sheet.getHeader().setCenter("&\"Arial,Bold\"&12R&&D");
-      sheet.getFooter().setRight("&P");
-      sheet.getFooter().setLeft("&BC&Bensus\nof Leeds&D");
       sheet
           .createDrawingPatriarch()
           .createTextbox(new HSSFClientAnchor())
@@ -432,26 +238,25 @@ final class DocumentWorkerTest {
     }
 
     assertThat(linesOf(file))
-        .containsExactlyInAnyOrder(
-            "\f", "@1@Birds", "@r@&Kite", "R&D", "Census", "of Leeds", "AT&T trails the S&P 500");
+        .containsExactly("\f", "@1@Birds", "@r@&Kite", "AT&T trails the S&P 500");
   }
 
   @Test
-  void footnotesFollowTheirLine() {
-    ExtractedText text = new ExtractedText(() -> false);
+  void aFootnoteIsNoPartOfAHeading() {
+    ExtractedText text = new ExtractedText();
     AttributesImpl footnote = new AttributesImpl();
     footnote.addAttribute("", "class", "class", "CDATA", "footnote");
-    text.append("Red");
+    text.startLine(1);
+    text.append("Red kites");
     text.startElement("", "div", "div", footnote);
     text.append("See Smith.\n");
     text.endElement("", "div", "div");
-    text.append("\n kites");
 
-    assertThat(text.finish()).isEqualTo("Red kites\nSee Smith.\n");
+    assertThat(text.finish()).isEqualTo("\u001f1\u001fRed kites\nSee Smith.\n");
   }
 
   @Test
-  void notesOfAnOdtFileFollowTheirParagraphAndDeletedTextIsOmitted() throws Exception {
+  void notesOfAnOdtFileAreSeparateWordsAndDeletedTextIsOmitted() throws Exception {
     String note =
         "<x:note><x:note-citation>1</x:note-citation><x:note-body><x:p>Smith</x:p></x:note-body></x:note>";
     String body =
@@ -459,8 +264,8 @@ final class DocumentWorkerTest {
             + ("<x:h x:outline-level='1'>Red" + note + " kites</x:h>")
             + "<x:p>They<annotation><x:p>Reword</x:p></annotation> hover</x:p></text>";
 
-    assertThat(linesOf(openDocument("a.odt", body)))
-        .containsExactly("@1@Red kites", "Smith", "They hover", "Reword");
+    assertThat(String.join(" ", linesOf(openDocument("a.odt", body))))
+        .isEqualToNormalizingWhitespace("@1@Red Smith kites They Reword hover");
   }
 
   @Test
@@ -557,5 +362,129 @@ final class DocumentWorkerTest {
 
     assertThat(linesOf(openDocument("a.odp", slides)))
         .containsExactly("\f", "@1@Red kites", "# hover", "\f", "@1@", "Owls");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          text/html       | <html><body><p>Kites hover</p></body></html>
+          text/plain      | Kites hover
+          application/rtf | {\\rtf1\\pard Kites hover}
+          """)
+  void documentInsertedIntoADocxFileFollowsItsBody(String type, String content) throws Exception {
+    assertThat(linesOf(report(type, content))).containsSubsequence("Report", "End", "Kites hover");
+  }
+
+  /// Returns a workbook with a hidden sheet, and one with a comment and the cell `B1`.
+  private Path xlsx(String number, String format, boolean countsFrom1904) throws IOException {
+    String main = "xmlns='http://schemas.openxmlformats.org/spreadsheetml/2006/main'";
+    String links =
+        "<Relationships xmlns='http://schemas.openxmlformats.org/package/2006/relationships'>%s</Relationships>";
+    String link = "<Relationship Id='%1$s' Type='" + RELATIONSHIPS + "/%2$s' Target='%1$s.xml'/>";
+    String sheet = "<worksheet %s><sheetData><row>%s</row></sheetData></worksheet>";
+    return zip(
+        "a.xlsx",
+        Map.of(
+            "[Content_Types].xml",
+            """
+            <Types xmlns="http://schemas.openxmlformats.org/package/2006/content-types">
+              <Default Extension="xml" ContentType="application/xml"/>
+              <Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>
+            </Types>
+            """,
+            "_rels/.rels",
+            links.formatted(link.formatted("book", "officeDocument")),
+            "_rels/book.xml.rels",
+            links.formatted(
+                link.formatted("pay", "worksheet") + link.formatted("birds", "worksheet")),
+            "_rels/birds.xml.rels",
+            links.formatted(link.formatted("notes", "comments")),
+            "book.xml",
+            """
+            <workbook %s xmlns:r="%s"><workbookPr date1904="%s"/><sheets>
+              <sheet name="Pay" r:id="pay" state="veryHidden"/><sheet name="Birds" r:id="birds"/>
+            </sheets></workbook>
+            """
+                .formatted(main, RELATIONSHIPS, countsFrom1904),
+            "styles.xml",
+            """
+            <styleSheet %s><numFmts><numFmt numFmtId="164" formatCode="%s"/></numFmts>
+            <cellStyleXfs><xf/></cellStyleXfs><cellXfs><xf/><xf numFmtId="164"/></cellXfs></styleSheet>
+            """
+                .formatted(main, format),
+            "notes.xml",
+            "<comments><comment><text><r><t>Guess</t></r><r><t>ed</t></r></text></comment></comments>",
+            "pay.xml",
+            sheet.formatted(main, "<c><v>98765</v></c>"),
+            "sharedStrings.xml",
+            "<sst><si><t>Salary</t></si><si><r><t>Ki</t></r><r><t>te</t></r><rPh><t>kait</t></rPh></si></sst>",
+            "birds.xml",
+            sheet.formatted(
+                main, "<c r='B1' s='1'><f>A1</f><v>" + number + "</v></c><c t='s'><v>1</v></c>")));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          10000               | m/d/yy    | false | 1927-05-18
+          46525.75            | m/d/yy    | false | 2027-05-18T18:00:00
+          43893               | d-mmm-yy  | true  | 2024-03-04
+          0.3125              | h:mm      | true  | 07:30:00
+          1.5                 | [h]:mm    | false | 36:00:00
+          1234567890123456    | General   | false | 1234567890123456
+          0.30000000000000004 | General   | false | 0.3
+          2.675               | 0.0       | false | 2.675
+          0.004               | 0.0       | false | 0.004
+          1500000             | #,##0,    | false | 1500000
+          1200                | 0.00E+00  | false | 1200
+          -5                  | 0;[Red]0  | false | -5
+          0.125               | 0%        | false | 12.5%
+          2134                | 00000     | false | 02134
+          1299                | $#,##0.00 | false | $1,299.00
+          """)
+  void workbooksHaveTheTrueValuesOfTheirVisibleSheets(
+      String number, String format, boolean countsFrom1904, String text) throws Exception {
+    Path xls = directory.resolve("a.xls");
+    try (HSSFWorkbook book = new HSSFWorkbook()) {
+      book.createSheet("Pay").createRow(0).createCell(0).setCellValue(98765);
+      HSSFCell cell = book.createSheet("Birds").createRow(0).createCell(1);
+      cell.setCellValue(Double.parseDouble(number));
+      cell.setCellStyle(book.createCellStyle());
+      cell.getCellStyle().setDataFormat(book.createDataFormat().getFormat(format));
+      book.setSheetHidden(0, true);
+      ((DateWindow1904Record)
+              book.getInternalWorkbook().findFirstRecordBySid(DateWindow1904Record.sid))
+          .setWindowing((short) (countsFrom1904 ? 1 : 0));
+      book.write(xls.toFile());
+    }
+
+    assertThat(linesOf(xls)).containsExactly("\f", "\f", "@1@Birds", "@r@\t" + text);
+    assertThat(linesOf(xlsx(number, format, countsFrom1904)))
+        .containsExactly("\f", "\f", "@1@Birds", "@r@\t" + text + "\tKite", "Guessed");
+  }
+
+  @Test
+  void anOdsFileHasTheTrueValuesOfItsVisibleSheets() throws Exception {
+    String sheets =
+        """
+        <s:style xmlns:s="s" s:name="h"><s:table-properties t:display="false"/></s:style>
+        <spreadsheet xmlns:o="urn:oasis:names:tc:opendocument:xmlns:office:1.0">
+          <t:table t:name="Pay" t:style-name="h">
+            <t:table-row><t:table-cell o:value="9"><x:p>9</x:p></t:table-cell></t:table-row>
+          </t:table>
+          <t:table t:name="Birds"><t:table-row>
+            <t:table-cell o:date-value="1927-05-18"><x:p>5/18/27</x:p></t:table-cell>
+            <t:table-cell o:value="2.675"><x:p>2,7</x:p></t:table-cell>
+            <t:table-cell o:value="2.5"><x:p>2,50 kg</x:p></t:table-cell>
+          </t:table-row></t:table>
+        </spreadsheet>
+        """;
+
+    assertThat(linesOf(openDocument("a.ods", sheets)))
+        .containsExactly("\f", "\f", "@1@Birds", "@r@1927-05-18\t2.675\t2,50 kg");
   }
 }
