@@ -1,16 +1,18 @@
 #!/usr/bin/env python3
-"""Measures facets on generated products, with default settings.
+"""Measures facets and updates by filter on generated products, with default settings.
 
     python test/bench/products.py SYSTEM
 
 SYSTEM is `elanus`, a server whose whole CPU time is counted, or `duckdb`, which runs in this process and also needs pyarrow.
 A product has a price, a flag and up to eight distinct tags of 600, with Zipf's distribution. Filters change with every
-request, so no cached result is reused. Needs Linux and numpy.
+request, so no cached result is reused. The step `update` changes the flag of a tenth of the rows, in turn by a filter and by
+querying their keys and upserting those. Needs Linux and numpy.
 """
 import argparse
 import os
 import random
 import tempfile
+import time
 from pathlib import Path
 
 import numpy as np
@@ -19,9 +21,11 @@ from pymilvus import DataType, MilvusClient
 from everyday import Steps
 from harness import rest
 from harness.bench.server import running_server
-from harness.cli import new_parser
+from harness.cli import new_parser, report
+from harness.server import Server
+from harness.usage import cpu_seconds
 
-NAME, BATCH_ROWS, DIM = "products", 10_000, 8
+NAME, BATCH_ROWS, UPDATE_ROUNDS = "products", 10_000, 4
 TAGS = [f"{kind}::{random.Random(kind + str(number)).getrandbits(8 + number % 40):x}-{number}"
         for number in range(100) for kind in ("role", "use", "interface", "devel", "works-with", "implemented-in")]
 
@@ -42,8 +46,8 @@ def generate(rows: int) -> dict[str, list]:
             "tags": [[TAGS[tag] for tag in dict.fromkeys(pick[:length])] for pick, length in zip(picks, lengths, strict=True)]}
 
 
-def load(client: MilvusClient, columns: dict[str, list]) -> None:
-    schema = client.create_schema().add_field("id", DataType.INT64, is_primary=True).add_field("vector", DataType.FLOAT_VECTOR, dim=DIM)
+def load(client: MilvusClient, columns: dict[str, list], dim: int) -> None:
+    schema = client.create_schema().add_field("id", DataType.INT64, is_primary=True).add_field("vector", DataType.FLOAT_VECTOR, dim=dim)
     schema.add_field("price", DataType.DOUBLE).add_field("sale", DataType.BOOL)
     schema.add_field("tags", DataType.ARRAY, element_type=DataType.VARCHAR, max_capacity=8, max_length=40)
     index = client.prepare_index_params()
@@ -51,19 +55,39 @@ def load(client: MilvusClient, columns: dict[str, list]) -> None:
     client.create_collection(NAME, schema=schema, index_params=index)
     for start in range(0, len(columns["id"]), BATCH_ROWS):
         batch = zip(*(values[start:start + BATCH_ROWS] for values in columns.values()), strict=True)
-        client.insert(NAME, [dict(zip(columns, row, strict=True), vector=[0.5] * DIM) for row in batch])
+        client.insert(NAME, [dict(zip(columns, row, strict=True), vector=[0.5] * dim) for row in batch])
     client.flush(NAME)
+
+
+def update_by_filter(server: Server, condition: str) -> int:
+    return rest.call(server.uri, "entities/update", {"collectionName": NAME, "filter": condition, "data": {"sale": True}})["updateCount"]
+
+
+def query_and_upsert(server: Server, condition: str) -> int:
+    rows = [{"id": row["id"], "sale": True} for row in server.client.query(NAME, condition, ["id"], consistency_level="Strong")]
+    return sum(server.client.upsert(NAME, rows[start:start + BATCH_ROWS], partial_update=True)["upsert_count"]
+               for start in range(0, len(rows), BATCH_ROWS))
+
+
+def measure_updates(server: Server) -> None:
+    for tenth, update in enumerate([query_and_upsert, update_by_filter] * UPDATE_ROUNDS):
+        cpu_before, start = cpu_seconds(server.pid), time.monotonic()
+        rows = update(server, f"{100 * tenth} <= price < {100 * tenth + 100}")
+        report(update.__name__, rows=rows, seconds=time.monotonic() - start, cpu_s=cpu_seconds(server.pid) - cpu_before)
 
 
 def run_elanus(args: argparse.Namespace, columns: dict[str, list]) -> None:
     with (tempfile.TemporaryDirectory() as directory,
           running_server(args.launcher, Path(directory, "data"), Path(directory, "server.log"), []) as server):
-        load(server.client, columns)
+        load(server.client, columns, args.dim)
+        server.await_idle()
         steps = Steps(args, server.pid)
         for step, (key, _, lowest) in FACETS.items():
             steps.measure(step, lambda n, key=key, lowest=lowest: rest.call(server.uri, "entities/query", {
                 "collectionName": NAME, "filter": f"price > {lowest + n / 1000}", "groupByFields": [key],
                 "outputFields": [key, "count(*)"], "orderByFields": ["count(*):desc"], "limit": 20}))
+        if steps.is_selected("update"):
+            measure_updates(server)
 
 
 def run_duckdb(args: argparse.Namespace, columns: dict[str, list]) -> None:
@@ -87,6 +111,7 @@ def main() -> None:
     parser.add_argument("system", choices=SYSTEMS)
     parser.add_argument("--launcher", default="bin/elanus")
     parser.add_argument("--rows", type=int, default=1_000_000)
+    parser.add_argument("--dim", type=int, default=8)
     parser.add_argument("--steps", default="", metavar="REGEX", help="default: all")
     parser.add_argument("--seconds", type=float, default=3, help="of the warm-up and of the measurement of each step")
     args = parser.parse_args()

@@ -1,4 +1,4 @@
-"""What partial updates and backfills leave unchanged or unsent, and who sees the errors of background tasks."""
+"""What updates and backfills leave unchanged or unsent, and who sees the errors of background tasks."""
 import datetime
 import http.server
 import itertools
@@ -56,12 +56,13 @@ TEXT, VECTOR = field("text", "VarChar", max_length=9), field("v", "FloatVector",
 
 
 class Collection:
-    def __init__(self, server, fields, functions=(), properties=None, indexes=()):
+    def __init__(self, server, fields, functions=(), properties=None, indexes=(), dynamic=False):
         self.server, self.name = server, next(NAMES)
         key = field("id", "Int64") | {"isPrimary": True}
         indexes = [{"fieldName": each["fieldName"], "metricType": "L2", "indexType": "FLAT"}
                    for each in fields if each["dataType"] == "FloatVector"] + list(indexes)
-        self("collections/create", schema={"fields": [key, field("n", "Int32", True), *fields], "functions": functions},
+        schema = {"fields": [key, field("n", "Int32", True), *fields], "functions": functions, "enableDynamicField": dynamic}
+        self("collections/create", schema=schema,
              indexParams=indexes, consistencyLevel="Strong", params={"shardsNum": 2})
         wait_for("the load", lambda: self("collections/get_load_state")["loadState"] == "LoadStateLoaded")
         if properties:
@@ -72,6 +73,9 @@ class Collection:
 
     def update(self, *rows, **options):
         self("entities/upsert", data=rows, partialUpdate=True, **options)
+
+    def update_where(self, condition, values, key=None, **options):
+        return self.server.rest("entities/update", key, collectionName=self.name, filter=condition, data=values, **options)["updateCount"]
 
     def values(self, name, **options):
         return {int(row["id"]): row.get(name) for row in self("entities/query", filter="id >= 0", outputFields=[name], **options)}
@@ -176,6 +180,103 @@ def test_an_update_does_not_hide_a_row_of_another_partition(server):
     with pytest.raises(CallFailed, match="partition not loaded"):
         notes.update({"id": 1, "n": 1})
     notes.update({"id": 2, "n": 2})
+
+
+def test_an_update_by_filter_changes_only_the_given_fields(server, model):
+    notes = Collection(server, [TEXT, VECTOR], [embedding(model, "text", "v")], dynamic=True)
+    notes("entities/insert", data=[{"id": key, "n": key, "text": "a", "color": "red"} for key in range(6)])
+    notes("collections/flush")
+    notes("entities/delete", filter="id == 5")
+    model.texts.clear()
+
+    assert notes.update_where("n >= {low}", {"n": None, "size": 2}, exprParams={"low": 3}) == 2
+    assert model.texts == []
+    assert notes.update_where("id in [1, 5, 9]", [{"text": "four"}]) == 1
+    assert notes.update_where("n > 100", {"n": 1}) == 0
+    assert notes.values("n") == {0: 0, 1: 1, 2: 2, 3: None, 4: None}
+    assert notes.values("v") == dict.fromkeys(range(5), [1, 1]) | {1: [4, 1]}
+    assert notes.values("size") == {0: None, 1: None, 2: None, 3: 2, 4: 2}
+    assert set(notes.values("color").values()) == {"red"}
+
+    with pytest.raises(CallFailed, match="no row has .*Color.*nothing was updated"):
+        notes.update_where('Color != "red"', {"n": 1})
+    assert notes.update_where("seen is null", {"seen": True}) == 5
+
+    assert [notes.update_where("n <= 1", {"n": 7}, "retried") for _ in range(2)] == [2, 2]
+    with pytest.raises(CallFailed, match="used for a different request"):
+        notes.update_where("n <= 1", {"n": 8}, "retried")
+
+    assert server.run("update", notes.name, "n == 7", '{"big": 12345678901234567890}').stdout == "Updated 2 rows.\n"
+    assert notes.values("big")[0] == 12345678901234567890
+    assert "must be a JSON object" in server.run("update", notes.name, "n == 7", "n=1", status=2).stderr
+    assert "write == instead" in server.run("update", notes.name, "n = 7", '{"n": 1}', status=1).stderr
+
+
+def test_an_update_by_filter_rejects_bad_input_even_if_no_row_matches(server):
+    notes = Collection(server, [TEXT, VECTOR])
+    for values, message in [({}, "data|at least one"), ({"id": 1}, "cannot change the primary key"), ({"typo": 1}, "more fields"),
+                            ({"text": "x" * 10}, "max length"), ({"text": None}, "field text"), ({"v": [1]}, "dimension"),
+                            ([{"n": 1}, {"n": 2}], "one object"), (5, "JSON objects")]:
+        with pytest.raises(CallFailed, match=message):
+            notes.update_where("n == 1", values)
+    for condition in "", " ", "1 == 1":
+        with pytest.raises(CallFailed, match="[Ff]ilter"):
+            notes.update_where(condition, {"n": 1})
+    with pytest.raises(CallFailed, match="does not support limit"):
+        notes.update_where("n == 1", {"n": 1}, limit=1)
+
+
+@pytest.mark.parametrize("policy", ["replace", "allow"])
+def test_an_update_by_filter_keeps_each_row_in_its_partition(server, policy):
+    notes = Collection(server, [VECTOR], properties={"elanus.insert.onConflict": policy})
+    notes("partitions/create", partitionName="a")
+    for name, keys in ("a", [1, 2]), ("_default", [3, 4]):
+        notes("entities/insert", partitionName=name, data=[{"id": key, "n": 0} for key in keys])
+    assert notes.update_where("id > 1", {"n": 1}) == 3
+    assert notes.update_where("n == 1", {"n": 2}, partitionName="a") == 1
+    assert [notes.values("n", partitionNames=[name]) for name in ("a", "_default")] == [{1: 0, 2: 2}, {3: 1, 4: 1}]
+    assert notes("entities/query", filter="", outputFields=["count(*)"])[0]["count(*)"] == 4
+    notes("partitions/release", partitionNames=["a"])
+    with pytest.raises(CallFailed, match="covers all partitions"):
+        notes.update_where("n == 1", {"n": 3})
+    assert notes.update_where("n == 1", {"n": 3}, partitionName="_default") == 2
+
+
+def test_an_update_by_filter_does_not_revive_an_older_duplicate(server):
+    notes = Collection(server, [VECTOR], properties={"elanus.insert.onConflict": "allow"})
+    for n in 1, 2:
+        notes("entities/insert", data=[{"id": 1, "n": n}])
+    for policy in "allow", "replace":
+        notes("collections/alter_properties", properties={"elanus.insert.onConflict": policy})
+        with pytest.raises(CallFailed, match="remove the duplicates"):
+            notes.update_where("n == 1", {"v": [1, 1]})
+    assert notes.values("n") == {1: 2}
+
+
+def test_an_update_by_filter_obeys_versions_privileges_and_quotas(server):
+    notes = Collection(server, [VECTOR, field("version", "Int64")], properties={"elanus.upsert.versionField": "version"})
+    notes("entities/insert", data=[{"id": key, "version": key} for key in range(2000)])
+    with pytest.raises(CallFailed, match="needs a value of version"):
+        notes.update_where("id >= 0", {"n": 1})
+    assert notes.update_where("id >= 0", {"n": 1, "version": 3}) == 3
+
+    body = {"collectionName": notes.name, "filter": "id == 0", "data": {"version": 9}}
+    for granted in "Upsert", "Query":
+        server.rest("users/create", userName=f"only{granted}", password="Secret12")
+        server.rest("roles/create", roleName=f"only{granted}")
+        server.rest("users/grant_role", userName=f"only{granted}", roleName=f"only{granted}")
+        token = {"Authorization": f"Bearer only{granted}:Secret12"}
+        notes("roles/grant_privilege_v2", dbName="default", roleName=f"only{granted}", privilege=granted)
+        with pytest.raises(CallFailed, match="403"):
+            rest.call(server.uri, "entities/update", body, token)
+    notes("roles/grant_privilege_v2", dbName="default", roleName="onlyQuery", privilege="Upsert")
+    assert rest.call(server.uri, "entities/update", body, token) == {"updateCount": 1}
+
+    # The request is smaller than the rate of about 200 bytes, but the rows use up minutes of it.
+    notes("collections/alter_properties", properties={"collection.insertRate.max.mb": "0.0002"})
+    assert notes.update_where("id >= 0", {"version": 5000}) == 2000
+    with pytest.raises(CallFailed, match="rate limit"):
+        notes.update_where("id == 0", {"version": 5001})
 
 
 def test_a_backfill_embeds_no_deleted_replaced_or_expired_row(server, model):

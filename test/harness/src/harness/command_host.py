@@ -59,7 +59,7 @@ class CommandHost:
 # Only the commands for backups have the clients of object stores, and the others must work without them. The commands that
 # observe a server's background work, such as `replication` and `verify`, keep the timing that they have for users.
 _HOSTS = (dict.fromkeys(["backup", "restore"], CommandHost("backup"))
-          | dict.fromkeys(["import", "export", "migrate", "search", "query", "collections", "load", "drop", "undrop"],
+          | dict.fromkeys(["import", "export", "migrate", "search", "query", "update", "collections", "load", "drop", "undrop"],
                           CommandHost("import")))
 
 

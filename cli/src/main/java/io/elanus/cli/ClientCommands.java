@@ -24,6 +24,7 @@ public final class ClientCommands {
       Map.ofEntries(
           Map.entry("search", new SearchCommand()),
           Map.entry("query", new QueryCommand()),
+          Map.entry("update", new UpdateCommand()),
           Map.entry("collections", new CollectionsCommand()),
           Map.entry("load", new LoadCommand()),
           Map.entry("drop", new DropCommand()),

@@ -111,17 +111,23 @@ final class ResultRows {
     try {
       return collection.client().rest(route, request.put("consistencyLevel", "Strong"));
     } catch (CommandException e) {
-      if (e.is(ErrorCode.COLLECTION_NOT_LOADED)) {
-        throw new CommandException(
-            "collection %s is not loaded; run '%s'"
-                .formatted(collection, LoadCommand.lineFor(collection)),
-            e);
-      }
-      throw SINGLE_EQUALS.matcher(filter).lookingAt()
-              && String.valueOf(e.getMessage()).contains("expression")
-          ? new CommandException(e.getMessage() + "; to compare, write == instead of =", e)
-          : e;
+      throw withAdvice(e, collection, filter);
     }
+  }
+
+  /// Adds the remedy to the common errors of a request with a filter.
+  static CommandException withAdvice(
+      CommandException e, RemoteCollection collection, String filter) {
+    if (e.is(ErrorCode.COLLECTION_NOT_LOADED)) {
+      return new CommandException(
+          "collection %s is not loaded; run '%s'"
+              .formatted(collection, LoadCommand.lineFor(collection)),
+          e);
+    }
+    return SINGLE_EQUALS.matcher(filter).lookingAt()
+            && String.valueOf(e.getMessage()).contains("expression")
+        ? new CommandException(e.getMessage() + "; to compare, write == instead of =", e)
+        : e;
   }
 
   /// Returns the fields of a hit in schema order, with plain arrays and JSON values.

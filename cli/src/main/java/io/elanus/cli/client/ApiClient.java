@@ -36,6 +36,7 @@ import java.net.http.HttpResponse;
 import java.nio.channels.UnresolvedAddressException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.Base64;
@@ -278,16 +279,26 @@ public final class ApiClient implements AutoCloseable {
 
   /// Calls a route of the REST API, such as `collections/list`, and returns the response's `data`.
   public JsonNode rest(String route, ObjectNode body) {
+    return rest(route, body, HttpRequest.newBuilder());
+  }
+
+  /// Like [#rest] for a write. A retry completes it, and returns the result of all attempts.
+  public JsonNode restOnce(String route, ObjectNode body) {
+    String key = Long.toHexString(new SecureRandom().nextLong());
+    return rest(route, body, HttpRequest.newBuilder().header("Idempotency-Key", key));
+  }
+
+  private JsonNode rest(String route, ObjectNode body, HttpRequest.Builder request) {
     if (route.startsWith("entities/") && !claim.equals(PrincipalClaim.NONE)) {
       body.put(RestCall.PRINCIPAL, claim.principal())
           .put(RestCall.SKIP_POLICIES, claim.skipsPolicies());
     }
-    HttpRequest.Builder request =
-        HttpRequest.newBuilder(uri().resolve("/v2/vectordb/" + route))
-            .timeout(TIMEOUT)
-            .header("Request-Timeout", Long.toString(TIMEOUT.toSeconds()))
-            .header("Accept-Type-Allow-Int64", "true")
-            .POST(HttpRequest.BodyPublishers.ofString(body.toString()));
+    request
+        .uri(uri().resolve("/v2/vectordb/" + route))
+        .timeout(TIMEOUT)
+        .header("Request-Timeout", Long.toString(TIMEOUT.toSeconds()))
+        .header("Accept-Type-Allow-Int64", "true")
+        .POST(HttpRequest.BodyPublishers.ofString(body.toString()));
     if (!endpoint.token().isEmpty()) {
       request.header("Authorization", "Basic " + encodedToken());
     }

@@ -25,6 +25,7 @@ public final class Launcher {
       Set.of(
           "search",
           "query",
+          "update",
           "collections",
           "load",
           "drop",

@@ -54,7 +54,7 @@ public record AccessLogConfig(Output output, Formats formats) {
               value = "proxy.accessLog.formatters.query.methods",
               defaultValue =
                   "Query, Delete, /v2/vectordb/entities/query, /v2/vectordb/entities/get,"
-                      + " /v2/vectordb/entities/delete",
+                      + " /v2/vectordb/entities/delete, /v2/vectordb/entities/update",
               doc = "RPCs and REST routes that use the query format.")
           String queryMethods,
       @Key(

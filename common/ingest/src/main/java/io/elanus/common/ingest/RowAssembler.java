@@ -143,12 +143,12 @@ public final class RowAssembler {
     this.rows = rows;
   }
 
-  /// Returns an independent assembler of the rows at the ascending `indexes`. Call
-  /// [#checkRowCounts] first.
+  /// Returns an independent assembler of the rows at the ascending `indexes`. A single row may be
+  /// repeated. Call [#checkRowCounts] first.
   public RowAssembler take(int[] indexes) {
     RowAssembler taken = new RowAssembler(schema, indexes.length);
     taken.supplied.putAll(supplied);
-    if (indexes.length < rows) {
+    if (indexes.length != rows) {
       taken.supplied.replaceAll((_, column) -> {
         ColumnBuilder builder = new ColumnBuilder(column.type(), column.dim(), indexes.length);
         for (int row : indexes) {

@@ -5,6 +5,7 @@ import static io.elanus.frontend.rest.route.RouteHandlers.findCollection;
 import static io.elanus.frontend.rest.route.RouteHandlers.findSchema;
 import static io.elanus.frontend.rest.route.RouteHandlers.withCollectionNotFoundMessage;
 
+import io.elanus.base.error.DbException;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.common.ingest.JsonRows;
@@ -27,7 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// The `/entities` routes that insert, upsert and delete rows.
+/// The `/entities` routes that insert, upsert, update and delete rows.
 ///
 /// Thread-safe.
 final class EntityRoutes {
@@ -52,6 +53,11 @@ final class EntityRoutes {
             .required("collectionName", "data")
             .optional("partitionName", "partialUpdate", "fieldOps")
             .handler(withCollectionNotFoundMessage(this::upsert)),
+        RestRoute.post("/entities/update", Operation.UPSERT)
+            .summary("Changes fields of the rows that match a filter")
+            .required("collectionName", "filter", "data")
+            .optional("partitionName", "exprParams", "timezone")
+            .handler(withCollectionNotFoundMessage(this::update)),
         RestRoute.post("/entities/delete", Operation.DELETE)
             .summary("Deletes the rows that match a filter")
             .required("collectionName", "filter")
@@ -114,6 +120,30 @@ final class EntityRoutes {
         .thenApply(response ->
             writeResponse(
                 int64AsNumber, response, "upsertCount", response.upserted(), "upsertIds"));
+  }
+
+  private CompletableFuture<ObjectNode> update(RestCall call) {
+    String collection = call.collectionName();
+    String filter = call.requireString("filter");
+    JsonNode values = call.requireNode("data");
+    if (values.isArray() && values.size() != 1) {
+      throw DbException.invalid(
+          "data must be one object, with the new values of all matching rows");
+    }
+    return findSchema(proxy, call)
+        .thenCompose(schema ->
+            proxy.update(
+                call.context(),
+                new WriteRequest.Update(
+                    call.database(),
+                    collection,
+                    call.getString("partitionName", ""),
+                    filter,
+                    RestReadOptions.templates(call.body()),
+                    RestReadOptions.filterParams(call.body()),
+                    readRows(call.context(), schema, values, JsonRows.Mode.PARTIAL).columns())))
+        .thenApply(response ->
+            RestJson.withCost(NODES.objectNode().put("updateCount", response.upserted())));
   }
 
   private static ObjectNode writeResponse(

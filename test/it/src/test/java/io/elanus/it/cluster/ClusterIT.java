@@ -7,6 +7,7 @@ import io.elanus.it.cluster.ProcessCluster.Member;
 import io.elanus.it.support.FacetModel;
 import io.elanus.it.support.RestClient;
 import io.elanus.it.support.SelectiveFilterModel;
+import io.elanus.it.support.UpdateRace;
 import io.elanus.testkit.BackgroundWork;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -191,6 +192,15 @@ class ClusterIT {
     try (RestClient rest = new RestClient(baseUri.replace("/v2/vectordb/", ""))) {
       new FacetModel(new Rng(2), rest).run(background);
       rest.postOk("collections/drop", "{'collectionName':'facets'}");
+    }
+  }
+
+  @Test
+  void updateByFilterLosesNoConcurrentWrite() throws Exception {
+    awaitLeader();
+    try (RestClient rest = new RestClient(baseUri.replace("/v2/vectordb/", ""))) {
+      new UpdateRace(rest).run();
+      rest.postOk("collections/drop", "{'collectionName':'race'}");
     }
   }
 

@@ -259,6 +259,45 @@ class RowPolicyIT {
   }
 
   @Test
+  void anUpdateByFilterChangesOnlyThePrincipalsRows() throws Exception {
+    String request = "entities/update 'filter':'id > 0','data':{'note':true}";
+    assertThat(failure(request, "")).contains("needs rls_principal");
+    assertThat(failure(request, ",'skipRls':true")).contains("PrivilegeSkipRLS");
+    create("updated", "false");
+    protect("updated");
+    String collection = "'collectionName':'updated',";
+    ok(ROOT, "collections/load", "'collectionName':'updated'");
+    String update = collection + "'rlsPrincipal':'app','filter':'%s','data':%s";
+    assertThat(post(APP, "entities/update", update.formatted("id > 0", "{'note':true}")).toString())
+        .contains("no policy applies");
+    ok(
+        ROOT,
+        "row_policies/create",
+        collection
+            + "'policyName':'u','actions':['upsert'],'usingExpr':%s,'checkExpr':%<s"
+                .formatted("\"tenant == $current_principal_tags['t']\""));
+
+    assertThat(ok(APP, "entities/update", update.formatted("id > 0", "{'note':true}")))
+        .isEqualTo("{\"updateCount\":1}");
+    assertThat(ok(APP, "entities/update", update.formatted("id == 9", "{'tenant':'ann'}")))
+        .isEqualTo("{\"updateCount\":0}");
+    assertThat(
+            post(APP, "entities/update", update.formatted("id == 8", "{'tenant':'bob'}"))
+                .toString())
+        .contains("check_expr");
+    assertThat(
+            post(APP, "entities/update", update.formatted("1 == 1", "{'note':false}")).toString())
+        .contains("always true");
+    String read = collection + "'skipRls':true,'consistencyLevel':'Strong','filter':'%s'";
+    assertThat(ok(ROOT, "entities/query", read.formatted("note == true")))
+        .contains("ann")
+        .doesNotContain("bob");
+    assertThat(ok(ROOT, "entities/query", read.formatted("note is null")))
+        .contains("bob")
+        .doesNotContain("ann");
+  }
+
+  @Test
   void changingOrReadingPoliciesNeedsItsOwnPrivilege() throws Exception {
     for (String request :
         List.of(

@@ -3,6 +3,7 @@ package io.elanus.role.proxy.access;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.GrantMeta;
@@ -75,6 +76,18 @@ public interface AccessRule<T> {
     AccessRule<T> named = collection(database, name);
     return named.and(
         before((authorizer, context) -> authorizer.requireSkipIfEnforced(context, database, name)));
+  }
+
+  /// Authorizes the collection of a write. The count of an update tells which rows match a filter,
+  /// so it also requires the privilege to query.
+  static <T> AccessRule<T> write(WriteRequest request) {
+    AccessRule<T> rule = collection(request.database(), request.collection());
+    return request instanceof WriteRequest.Update
+        ? rule.and(
+            before((authorizer, context) ->
+                authorizer.requireAlso(
+                    context, Operation.QUERY, request.database(), request.collection())))
+        : rule;
   }
 
   /// Authorizes a collection by name or by id.

@@ -35,6 +35,15 @@ public interface DataApi {
   ///   collection is not loaded, or with INCONSISTENT_REQUERY after repeated write conflicts.
   CompletableFuture<WriteResponse> upsert(CallContext context, WriteRequest.Upsert request);
 
+  /// Changes some fields of the rows that match a filter at a fresh timestamp, and still do when
+  /// they are written (rule W-13). It needs the privileges of an upsert and of a query.
+  ///
+  /// @param request a request whose filter is neither empty nor always true
+  /// @return the number of changed rows as `upserted`, once the write is durable. Fails as a
+  ///   partial [#upsert] or a [#delete] does, or with PARAMETER_INVALID if a matching key has
+  ///   several rows.
+  CompletableFuture<WriteResponse> update(CallContext context, WriteRequest.Update request);
+
   /// Deletes the rows that match a filter. A filter that only lists primary keys is appended to the
   /// WAL directly. Any other filter is evaluated at a fresh timestamp (rule C-07).
   ///

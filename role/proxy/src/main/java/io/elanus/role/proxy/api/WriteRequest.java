@@ -4,7 +4,7 @@ import io.elanus.common.ingest.NamedColumn;
 import java.util.List;
 import java.util.Map;
 
-/// An insert, upsert or delete, not yet validated.
+/// An insert, upsert, update or delete, not yet validated.
 ///
 /// Immutable.
 public sealed interface WriteRequest {
@@ -15,7 +15,8 @@ public sealed interface WriteRequest {
   String collection();
 
   /// Returns the partition name. An empty name means the default partition for an insert or upsert,
-  /// and all partitions for a delete. It must be empty if the collection has a partition key.
+  /// and all partitions for an update or delete. It must be empty if the collection has a partition
+  /// key.
   String partition();
 
   /// Inserts rows.
@@ -48,6 +49,20 @@ public sealed interface WriteRequest {
     /// @param arrayOps the operations that a partial upsert applies to stored arrays, by field name
     public record Options(long schemaTimestamp, boolean partial, Map<String, ArrayOp> arrayOps) {}
   }
+
+  /// Gives new `values` to the rows that match `filter`. `templates` and `params` are as in
+  /// [Delete].
+  ///
+  /// @param values a column of one row for each field to change
+  record Update(
+      String database,
+      String collection,
+      String partition,
+      String filter,
+      Map<String, TemplateArgument> templates,
+      Map<String, String> params,
+      List<NamedColumn> values)
+      implements WriteRequest {}
 
   /// Deletes the rows that match `expression`, whose `{name}` placeholders are bound by
   /// `templates`.

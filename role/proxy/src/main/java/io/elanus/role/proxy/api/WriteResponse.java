@@ -6,7 +6,8 @@ import java.util.BitSet;
 
 /// The result of a write.
 ///
-/// @param keys the primary keys of the written rows in request order; empty for a delete
+/// @param keys the primary keys of the written rows in request order; empty for an update or a
+///   delete
 /// @param timestamp the largest time tick over the written VChannels. Clients use it as the
 ///   guarantee timestamp of Session reads (rule T-03).
 /// @param skipped the offsets of the request's rows that were not written; must not be modified

@@ -205,7 +205,7 @@ final class ProxyMetrics {
     ToLongFunction<WriteResponse> rows =
         switch (request) {
           case WriteRequest.Insert _ -> WriteResponse::inserted;
-          case WriteRequest.Upsert _ -> WriteResponse::upserted;
+          case WriteRequest.Upsert _, WriteRequest.Update _ -> WriteResponse::upserted;
           case WriteRequest.Delete _ -> WriteResponse::deleted;
         };
     return measure(

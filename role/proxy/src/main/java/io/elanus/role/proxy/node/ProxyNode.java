@@ -43,6 +43,7 @@ import io.elanus.role.proxy.search.SearchTask;
 import io.elanus.role.proxy.usage.UsageLedger;
 import io.elanus.role.proxy.write.DeleteTask;
 import io.elanus.role.proxy.write.InsertTask;
+import io.elanus.role.proxy.write.UpdateTask;
 import io.elanus.role.proxy.write.UpsertTask;
 import io.elanus.role.proxy.write.WalWriter;
 import io.elanus.wire.service.CallContext;
@@ -161,6 +162,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
         new RequestDispatcher.Tasks(
             new InsertTask(deps, writer, shardReader, authorizer::mayUpsert),
             new UpsertTask(deps, writer, shardReader),
+            new UpdateTask(deps, shardReader, writer),
             new DeleteTask(deps, shardReader, writer),
             new SearchTask(deps, shardReader, planner, recall),
             new HybridSearchTask(deps, shardReader, planner, recall),

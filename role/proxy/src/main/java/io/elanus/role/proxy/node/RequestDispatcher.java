@@ -40,6 +40,7 @@ import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.role.proxy.validation.UnknownOptions;
 import io.elanus.role.proxy.write.DeleteTask;
 import io.elanus.role.proxy.write.InsertTask;
+import io.elanus.role.proxy.write.UpdateTask;
 import io.elanus.role.proxy.write.UpsertTask;
 import io.elanus.role.proxy.write.WriteSteps;
 import io.elanus.wire.access.Operation;
@@ -81,6 +82,7 @@ final class RequestDispatcher implements ProxyApi {
   record Tasks(
       InsertTask insert,
       UpsertTask upsert,
+      UpdateTask update,
       DeleteTask delete,
       SearchTask search,
       HybridSearchTask hybridSearch,
@@ -691,6 +693,11 @@ final class RequestDispatcher implements ProxyApi {
     long bytes = WriteSteps.sizeBytes(request.columns());
     return pipeline.runWrite(
         Operation.UPSERT, context, request, bytes, () -> tasks.upsert().run(context, request));
+  }
+
+  @Override
+  public CompletableFuture<WriteResponse> update(CallContext context, WriteRequest.Update request) {
+    return pipeline.runUpdate(context, request, tasks.update());
   }
 
   @Override

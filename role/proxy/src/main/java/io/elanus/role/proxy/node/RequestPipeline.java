@@ -3,6 +3,7 @@ package io.elanus.role.proxy.node;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.loop.Futures;
 import io.elanus.role.proxy.access.AccessRule;
 import io.elanus.role.proxy.access.Authorizer;
 import io.elanus.role.proxy.api.DdlDescriptor;
@@ -15,6 +16,7 @@ import io.elanus.role.proxy.context.RequestRetrier;
 import io.elanus.role.proxy.ddl.DdlTask;
 import io.elanus.role.proxy.quota.QuotaManager;
 import io.elanus.role.proxy.quota.QuotaRequest;
+import io.elanus.role.proxy.write.UpdateTask;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.access.RateClass;
 import io.elanus.wire.service.CallContext;
@@ -25,6 +27,7 @@ import io.elanus.wire.status.WireStatus;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /// Applies the stages that surround every request, outermost first: authorization, metrics, quota
@@ -102,13 +105,27 @@ final class RequestPipeline {
       Supplier<CompletableFuture<WriteResponse>> work) {
     return authorize(
         context,
-        AccessRule.collection(request.database(), request.collection()),
+        AccessRule.write(request),
         () ->
             metrics.measureWrite(
                 operation,
                 context,
                 request,
                 () -> admit(context, QuotaRequest.ofWrite(operation, request, bytes), work)));
+  }
+
+  /// Runs an update as an upsert whose quota cost is known only once its rows have been read.
+  CompletableFuture<WriteResponse> runUpdate(
+      CallContext context, WriteRequest.Update request, UpdateTask task) {
+    LongFunction<CompletableFuture<Void>> charge =
+        bytes ->
+            admit(context, QuotaRequest.ofWrite(Operation.UPSERT, request, bytes), Futures::done);
+    return runWrite(
+        Operation.UPSERT,
+        context,
+        request,
+        /* bytes= */ 0,
+        () -> task.run(context, request, charge));
   }
 
   /// Authorizes a search or query, runs it with retries, and logs it if it is slow.

@@ -41,7 +41,12 @@ final class SlowQueryLog {
 
   /// Returns the target of a write in the form in which it is logged.
   static SlowQuery.Target targetOf(WriteRequest write) {
-    String filter = write instanceof WriteRequest.Delete delete ? delete.expression() : "";
+    String filter =
+        switch (write) {
+          case WriteRequest.Delete delete -> delete.expression();
+          case WriteRequest.Update update -> update.filter();
+          case WriteRequest.Insert _, WriteRequest.Upsert _ -> "";
+        };
     return new SlowQuery.Target(
         shorten(write.database()), shorten(write.collection()), shorten(filter), /* nq= */ 0);
   }

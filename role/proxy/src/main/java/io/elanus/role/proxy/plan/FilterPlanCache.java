@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.plan;
 
+import io.elanus.base.error.DbException;
 import io.elanus.base.memory.SharedCache;
 import io.elanus.base.schema.CastPath;
 import io.elanus.base.schema.CollectionSchema;
@@ -8,6 +9,7 @@ import io.elanus.engine.expr.parse.FilterExpressions;
 import io.elanus.engine.expr.parse.FilterSizeEstimator;
 import io.elanus.engine.expr.rewrite.JsonCasts;
 import io.elanus.engine.expr.tree.Expr;
+import io.elanus.engine.expr.tree.ExprAnalysis;
 import io.elanus.engine.expr.tree.FilterFormatter;
 import io.elanus.engine.expr.tree.Value;
 import io.elanus.role.proxy.api.TemplateArgument;
@@ -80,6 +82,15 @@ public final class FilterPlanCache {
         WorkScope.METER,
         () -> plan(parse(filter, Map.of()), filter),
         plan -> FilterSizeEstimator.ofCached(plan.text(), plan.expr(), schema));
+  }
+
+  /// Like [#forQuery], but also rejects a filter that is empty or always true.
+  public FilterPlan forUpdate(String filter, Map<String, TemplateArgument> templates) {
+    FilterPlan plan = forQuery(filter, templates);
+    if (ExprAnalysis.isAlwaysTrue(plan.expr())) {
+      throw DbException.invalid("the filter of an update can't be empty or always true");
+    }
+    return plan;
   }
 
   private Expr parse(String filter, Map<String, Value> values) {

@@ -33,6 +33,11 @@ public final class RequestFilters {
     return scope.restrict(plans.forQuery(filter, templates));
   }
 
+  /// See [FilterPlanCache#forUpdate].
+  public FilterPlan forUpdate(String filter) {
+    return scope.restrict(plans.forUpdate(filter, templates));
+  }
+
   /// See [FilterPlanCache#forDelete].
   public FilterPlan forDelete(String filter) {
     return scope.restrict(plans.forDelete(filter, templates));

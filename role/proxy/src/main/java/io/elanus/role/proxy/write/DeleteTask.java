@@ -5,8 +5,10 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.ErrorReason;
 import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.expr.tree.ExprAnalysis;
+import io.elanus.engine.expr.tree.FieldRef;
 import io.elanus.engine.expr.tree.PrimaryKeyLookup;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.role.proxy.api.WriteResponse;
@@ -20,10 +22,13 @@ import io.elanus.role.proxy.validation.UnsupportedFeature;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.History;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ReadRequest;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /// Deletes rows. A filter that only lists primary keys is appended to the WAL directly, even if the
 /// collection is not loaded. Any other filter is first evaluated at a fresh timestamp, regardless
@@ -90,7 +95,7 @@ public final class DeleteTask {
         write, collection, partition, filter, /* pass= */ 1, /* deletedBefore= */ 0);
   }
 
-  /// Runs one pass of a [FilteredDelete], which skips keys that stop matching before it commits.
+  /// Runs one pass of a [FilteredWrite], which skips keys that stop matching before it commits.
   /// With auto ids, a concurrent upsert gives its row a new key, so a skipped row may still match
   /// the filter. Another pass finds it.
   private CompletableFuture<WriteResponse> deleteMatches(
@@ -100,7 +105,12 @@ public final class DeleteTask {
       FilterPlan filter,
       int pass,
       int deletedBefore) {
-    return new FilteredDelete(deps, shardReader, write, /* isFirstPass= */ pass == 1)
+    return new FilteredWrite(
+            deps,
+            shardReader,
+            write,
+            new Deletion(collection, partition),
+            /* isFirstPass= */ pass == 1)
         .run(collection, partition, filter)
         .thenCompose(_ -> {
           int deleted = deletedBefore + write.progress().deleted();
@@ -122,6 +132,31 @@ public final class DeleteTask {
                   next.resume(
                       () -> deleteMatches(next, collection, partition, filter, pass + 1, deleted)));
         });
+  }
+
+  private record Deletion(CachedCollection collection, PartitionId partition)
+      implements FilteredWrite.Change {
+    @Override
+    public String verb() {
+      return "delete";
+    }
+
+    @Override
+    public boolean adds(FieldRef path) {
+      return false;
+    }
+
+    @Override
+    public CompletableFuture<Function<VChannel, ReadModifyWrite.Part>> prepare(
+        CallContext context,
+        PrimaryKeys keys,
+        Set<VChannel> shards,
+        ReadRequest.Guarantee guarantee) {
+      Map<VChannel, List<Message>> messages = RowRouter.deletes(collection, partition, keys);
+      return CompletableFuture.completedFuture(shard ->
+          new ReadModifyWrite.Part(
+              messages.getOrDefault(shard, List.of()), WriteProgress.Outcome.COMPLETE));
+    }
   }
 
   private CompletableFuture<WriteResponse> append(

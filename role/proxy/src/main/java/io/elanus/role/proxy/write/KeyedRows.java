@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -72,6 +73,25 @@ final class KeyedRows {
       boolean needsNewKeys) {}
 
   KeyedRows(ProxyDeps deps, ShardReader shardReader, WalWriter.Write write, Input input) {
+    this(
+        deps,
+        shardReader,
+        write,
+        input,
+        new PartialUpdateMerger(
+            deps,
+            shardReader,
+            write.context(),
+            input.collection().writePolicy().spansPartitions()));
+  }
+
+  /// Creates one of several attempts that share the memory reservation of `merger`.
+  KeyedRows(
+      ProxyDeps deps,
+      ShardReader shardReader,
+      WalWriter.Write write,
+      Input input,
+      PartialUpdateMerger merger) {
     this.deps = deps;
     this.steps = new WriteSteps(deps);
     this.shardReader = shardReader;
@@ -80,7 +100,7 @@ final class KeyedRows {
     this.partition = input.partition();
     this.rows = input.rows();
     this.keys = input.keys();
-    this.merger = new PartialUpdateMerger(deps, shardReader, write.context());
+    this.merger = merger;
   }
 
   /// Returns the offsets of all occurrences of a key but its first, or its last if `keepsLast`.
@@ -122,12 +142,24 @@ final class KeyedRows {
 
   /// Writes rows with distinct keys.
   CompletableFuture<Void> upsert(WriteRequest.Upsert request) {
-    return write(
-        new Plan(
-            OnConflict.REPLACE,
-            new BitSet(),
-            request.options().partial() ? request : null,
-            /* needsNewKeys= */ false));
+    return write(planOf(request));
+  }
+
+  /// Prepares the partial upsert `request` as a step of another [ReadModifyWrite].
+  CompletableFuture<Function<VChannel, ReadModifyWrite.Part>> prepare(
+      CallContext context,
+      WriteRequest.Upsert request,
+      Set<VChannel> shards,
+      ReadRequest.Guarantee guarantee) {
+    return prepare(context, planOf(request), shards, guarantee);
+  }
+
+  private static Plan planOf(WriteRequest.Upsert request) {
+    return new Plan(
+        OnConflict.REPLACE,
+        new BitSet(),
+        request.options().partial() ? request : null,
+        /* needsNewKeys= */ false);
   }
 
   private @Nullable FieldSchema versionField(OnConflict onConflict) {
@@ -155,33 +187,36 @@ final class KeyedRows {
                       RowRouter.upserts(collection, partition, keys.take(kept), batch, Map.of()),
                       new WriteProgress.Outcome(0, plan.repeats)));
     }
-    long bytes = suppliedBytes();
     return new ReadModifyWrite(deps.retry(), shardReader, write)
         .run(
             collection,
             RowRouter.shardsOf(collection, keys),
-            (context, shards, guarantee) ->
-                deps.runInlineOrOnPool(
-                    context,
-                    collection,
-                    bytes,
-                    () -> {
-                      int[] offsets = RowRouter.indexesIn(collection, keys, shards);
-                      return findRejected(context, plan, offsets, shards, guarantee)
-                          .thenCompose(skipped ->
-                              deps.runInlineOrOnPool(
-                                      context,
-                                      collection,
-                                      isConditional(plan) ? bytes : 0,
-                                      () ->
-                                          messages(
-                                              context,
-                                              plan,
-                                              without(IntStream.of(offsets), skipped),
-                                              guarantee))
-                                  .thenApply(
-                                      messages -> shard -> partOf(shard, messages, skipped)));
-                    }));
+            (context, shards, guarantee) -> prepare(context, plan, shards, guarantee));
+  }
+
+  private CompletableFuture<Function<VChannel, ReadModifyWrite.Part>> prepare(
+      CallContext context, Plan plan, Set<VChannel> shards, ReadRequest.Guarantee guarantee) {
+    long bytes = suppliedBytes();
+    return deps.runInlineOrOnPool(
+        context,
+        collection,
+        bytes,
+        () -> {
+          int[] offsets = RowRouter.indexesIn(collection, keys, shards);
+          return findRejected(context, plan, offsets, shards, guarantee)
+              .thenCompose(skipped ->
+                  deps.runInlineOrOnPool(
+                          context,
+                          collection,
+                          isConditional(plan) ? bytes : 0,
+                          () ->
+                              messages(
+                                  context,
+                                  plan,
+                                  without(IntStream.of(offsets), skipped),
+                                  guarantee))
+                      .thenApply(messages -> shard -> partOf(shard, messages, skipped)));
+        });
   }
 
   private ReadModifyWrite.Part partOf(

@@ -63,7 +63,15 @@ final class PartialUpdateMerger {
   /// difference.
   private final AtomicLong reservedBytes = new AtomicLong();
 
-  PartialUpdateMerger(ProxyDeps deps, ShardReader shardReader, CallContext requestContext) {
+  /// Whether a key identifies one row of the whole collection, rather than of a partition.
+  private final boolean spansPartitions;
+
+  PartialUpdateMerger(
+      ProxyDeps deps,
+      ShardReader shardReader,
+      CallContext requestContext,
+      boolean spansPartitions) {
+    this.spansPartitions = spansPartitions;
     this.deps = deps;
     this.requestContext = requestContext;
     this.shardReader = shardReader;
@@ -100,7 +108,7 @@ final class PartialUpdateMerger {
                 if (!keepsPartition) {
                   return CompletableFuture.completedFuture(Map.of());
                 }
-                return collection.writePolicy().spansPartitions()
+                return spansPartitions
                     ? CompletableFuture.completedFuture(partitionsOf(input, rowOf, stored))
                     : rejectKeysOfOtherPartitions(context, guarantee, input, rowOf)
                         .thenApply(_ -> Map.of());
@@ -157,7 +165,7 @@ final class PartialUpdateMerger {
     CachedCollection collection = input.collection();
     String filter = KeyFilter.expression(collection.primaryKey(), input.keys());
     Set<VChannel> shards = RowRouter.shardsOf(collection, input.keys());
-    if (!collection.writePolicy().spansPartitions()) {
+    if (!spansPartitions) {
       List<PartitionId> partitions =
           collection.partitionKey() == null ? List.of(input.partition()) : List.of();
       return shardReader.readRows(
@@ -325,7 +333,10 @@ final class PartialUpdateMerger {
         builder.addFrom(fallback, 0);
       } else {
         throw DbException.invalid(
-            "fieldSchema(" + field.name() + ") has no corresponding fieldData pass in");
+                "fieldSchema(" + field.name() + ") has no corresponding fieldData pass in")
+            .inContext(
+                "no row has the primary key %s, and a new row needs every required field"
+                    .formatted(ErrorText.abbreviate(keys.keyAt(i).toString(), 256)));
       }
     }
     return builder.build();

@@ -125,7 +125,9 @@ final class RowRouter {
       Map<PartitionId, RowPartitioner.RowList> keptPartitions) {
     // The upsert may change a row's partition key, so the old row can be in any partition.
     PartitionId deleteFrom =
-        collection.partitionKey() == null && !collection.writePolicy().spansPartitions()
+        collection.partitionKey() == null
+                && !collection.writePolicy().spansPartitions()
+                && keptPartitions.isEmpty()
             ? partition
             : Message.Delete.ALL_PARTITIONS;
     Map<VChannel, List<Message>> messages = deletes(collection, deleteFrom, oldKeys);

@@ -13,6 +13,7 @@ import io.elanus.common.ingest.StringEncodedTypes;
 import io.elanus.engine.text.function.TextFunctions;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.wire.service.CallContext;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.LongConsumer;
@@ -103,6 +104,16 @@ record WriteFootprint(long bytes, long functionBytes) {
         .mapToLong(supplied ->
             2 * supplied.column().sizeBytes() + (long) KEY_SET_BYTES * supplied.column().rows())
         .sum();
+  }
+
+  /// Returns the bytes needed to give the one row `values` to each of `keys`, and to select and
+  /// index the stored rows of those.
+  static long ofUpdate(List<NamedColumn> values, PrimaryKeys keys) {
+    long keyBytes =
+        keys instanceof PrimaryKeys.Strings(String[] strings)
+            ? Arrays.stream(strings).mapToLong(key -> 3L * key.length()).sum()
+            : (long) Long.BYTES * keys.size();
+    return 2 * keyBytes + (KEY_SET_BYTES + WriteSteps.sizeBytes(values)) * keys.size();
   }
 
   /// Returns the bytes needed to generate `count` primary keys.

@@ -63,6 +63,13 @@ record WriteKey(WriteReceipt.Key hash, long digest, String user) {
                 .putByteArray(WireJson.write(List.of(delete.templates(), delete.params())));
             yield "delete";
           }
+          case WriteRequest.Update update -> {
+            putColumns(update.values(), /* withNulls= */ true, payload);
+            payload
+                .putString(update.filter())
+                .putByteArray(WireJson.write(List.of(update.templates(), update.params())));
+            yield "update";
+          }
         };
     long digest = payload.getAsLong();
     ByteWriter scope = new ByteWriter(128);

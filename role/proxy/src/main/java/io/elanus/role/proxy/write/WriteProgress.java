@@ -22,7 +22,7 @@ final class WriteProgress {
 
   /// What the response needs to know of a shard's part, besides the request.
   ///
-  /// @param deleted the number of rows that a delete by filter removed
+  /// @param deleted the number of rows that a delete or an update by filter replaced or removed
   /// @param skipped the offsets of the rows that were not written
   record Outcome(int deleted, BitSet skipped) {
     static final Outcome COMPLETE = new Outcome(0, new BitSet());

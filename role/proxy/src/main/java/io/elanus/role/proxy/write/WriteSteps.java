@@ -82,7 +82,7 @@ public final class WriteSteps {
   private static RowPolicy.Action actionOf(WriteRequest request) {
     return switch (request) {
       case WriteRequest.Insert _ -> RowPolicy.Action.INSERT;
-      case WriteRequest.Upsert _ -> RowPolicy.Action.UPSERT;
+      case WriteRequest.Upsert _, WriteRequest.Update _ -> RowPolicy.Action.UPSERT;
       case WriteRequest.Delete _ -> RowPolicy.Action.DELETE;
     };
   }
@@ -102,6 +102,7 @@ public final class WriteSteps {
           case WriteRequest.Insert insert -> sizeBytes(insert.columns());
           case WriteRequest.Upsert upsert -> sizeBytes(upsert.columns());
           case WriteRequest.Delete delete -> delete.expression().length();
+          case WriteRequest.Update update -> update.filter().length() + sizeBytes(update.values());
         };
     return deps.runInlineOrOnPool(
         context,

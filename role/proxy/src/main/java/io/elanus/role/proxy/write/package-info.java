@@ -1,5 +1,5 @@
-/// The write path: [InsertTask], [UpsertTask] and [DeleteTask] turn requests into WAL messages,
-/// which [WalWriter] appends.
+/// The write path: [InsertTask], [UpsertTask], [UpdateTask] and [DeleteTask] turn requests into WAL
+/// messages, which [WalWriter] appends.
 ///
 /// - A write is atomic per VChannel and acknowledged only once it is durable.
 /// - Retries within the proxy are applied at most once (rule W-12).

@@ -686,7 +686,7 @@ class WriteTasksTest {
     assertRejected(
         cluster.proxy().upsert(CONTEXT, upsert(/* partial= */ true, 1, ids(2), json("{}"))),
         ErrorCode.PARAMETER_INVALID,
-        "fieldSchema(v) has no corresponding fieldData pass in");
+        "no row has the primary key 2, and a new row needs every required field: fieldSchema(v) has no corresponding fieldData pass in");
     cluster.proxy().upsert(CONTEXT, upsert(/* partial= */ true, 1, ids(2), vectors(1))).join();
 
     Message.Insert inserted = cluster.bodies(Message.Insert.class).get(0);

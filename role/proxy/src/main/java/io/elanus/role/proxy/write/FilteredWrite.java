@@ -31,28 +31,45 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/// One delete by filter: deletes the rows that match, unless they have changed since they were
-/// read.
+/// One delete or update by filter: changes the rows that match, unless they have changed since they
+/// were read.
 ///
 /// A retry considers only the primary keys that matched before, because only those are locked. A
-/// row that has begun to match since then is kept, as if it had been written after the delete.
+/// row that has begun to match since then is kept, as if it had been written after this request.
 ///
-/// Nothing is deleted if a partition in its scope is released, or if rows match only because they
+/// Nothing is changed if a partition in its scope is released, or if rows match only because they
 /// lack a dynamic key or JSON path that no row has.
 ///
 /// Thread-safe.
-final class FilteredDelete {
+final class FilteredWrite {
+  /// What becomes of the matching rows.
+  interface Change {
+    /// Returns `delete` or `update`, for error messages.
+    String verb();
+
+    /// Returns whether the changed rows will have `path`, which shows that it is no typo.
+    boolean adds(FieldRef path);
+
+    /// Returns the part of each of `shards`, given their matching `keys`. Its outcome has the
+    /// offsets in `keys` of the rows that it leaves unchanged.
+    CompletableFuture<Function<VChannel, ReadModifyWrite.Part>> prepare(
+        CallContext context,
+        PrimaryKeys keys,
+        Set<VChannel> shards,
+        ReadRequest.Guarantee guarantee);
+  }
+
   private final ProxyDeps deps;
   private final ShardReader shardReader;
 
   private final ReadModifyWrite readModifyWrite;
+  private final Change change;
   private final boolean isFirstPass;
 
   /// The keys of each shard's latest attempt, in ascending order.
@@ -61,8 +78,13 @@ final class FilteredDelete {
   /// The shards on which a key that matched at first no longer did in a retry.
   private final Set<VChannel> skipping = new ConcurrentSkipListSet<>();
 
-  FilteredDelete(
-      ProxyDeps deps, ShardReader shardReader, WalWriter.Write write, boolean isFirstPass) {
+  FilteredWrite(
+      ProxyDeps deps,
+      ShardReader shardReader,
+      WalWriter.Write write,
+      Change change,
+      boolean isFirstPass) {
+    this.change = change;
     this.isFirstPass = isFirstPass;
     this.deps = deps;
     this.shardReader = shardReader;
@@ -70,7 +92,7 @@ final class FilteredDelete {
     this.readModifyWrite = new ReadModifyWrite(deps.retry(), shardReader, write);
   }
 
-  /// Runs the delete and records the number of deleted keys in the progress of the write. Its one
+  /// Runs the write and records the number of changed keys in the progress of the write. Its one
   /// "row" counts as skipped if a key has stopped matching.
   CompletableFuture<Void> run(
       CachedCollection collection, PartitionId partition, FilterPlan filter) {
@@ -101,52 +123,55 @@ final class FilteredDelete {
                 collection,
                 WriteFootprint.ofDelete(rows.keys()),
                 () ->
-                    CompletableFuture.completedFuture(
-                        parts(collection, partition, shards, rows.keys()))));
+                    change.prepare(
+                        context, narrow(collection, shards, rows.keys()), shards, guarantee)))
+        .thenApply(parts -> shard -> counted(shard, parts.apply(shard)));
   }
 
-  /// Returns the deletes for the `found` keys that also matched in all earlier attempts, and
-  /// updates `matched`.
-  private Function<VChannel, ReadModifyWrite.Part> parts(
-      CachedCollection collection, PartitionId partition, Set<VChannel> shards, PrimaryKeys found) {
+  /// Returns the `found` keys that also matched in all earlier attempts, and updates `matched`.
+  private PrimaryKeys narrow(CachedCollection collection, Set<VChannel> shards, PrimaryKeys found) {
     List<VChannel> channels = collection.meta().vchannels();
     int[] buckets = KeyHashing.buckets(found, channels.size());
-    Map<VChannel, List<Message>> messages = new TreeMap<>();
+    BitSet kept = new BitSet();
     for (VChannel shard : shards) {
       int bucket = channels.indexOf(shard);
-      PrimaryKeys keys =
-          found.take(
-              IntStream.range(0, buckets.length).filter(i -> buckets[i] == bucket).toArray());
-      int before = matched.getOrDefault(shard, keys).size();
-      PrimaryKeys remaining = matched.merge(shard, keys, FilteredDelete::intersection);
-      if (remaining.size() < before) {
-        skipping.add(shard);
+      int[] offsets =
+          IntStream.range(0, buckets.length).filter(i -> buckets[i] == bucket).toArray();
+      PrimaryKeys before = matched.get(shard);
+      if (before != null) {
+        offsets = intersection(found, offsets, before);
+        if (offsets.length < before.size()) {
+          skipping.add(shard);
+        }
       }
-      messages.putAll(RowRouter.deletes(collection, partition, remaining));
+      matched.put(shard, found.take(offsets));
+      IntStream.of(offsets).forEach(kept::set);
     }
-    return shard -> {
-      BitSet skipped = new BitSet();
-      skipped.set(0, skipping.contains(shard));
-      return new ReadModifyWrite.Part(
-          messages.getOrDefault(shard, List.of()),
-          new WriteProgress.Outcome(Objects.requireNonNull(matched.get(shard)).size(), skipped));
-    };
+    return found.take(kept.stream().toArray());
   }
 
-  /// Intersects two ascending key lists.
-  private static PrimaryKeys intersection(PrimaryKeys a, PrimaryKeys b) {
+  /// Returns the `offsets` into `a` whose keys are also in `b`. All are ascending.
+  private static int[] intersection(PrimaryKeys a, int[] offsets, PrimaryKeys b) {
     RowPartitioner.RowList common = new RowPartitioner.RowList();
     int i = 0;
     int j = 0;
-    while (i < a.size() && j < b.size()) {
-      int order = PrimaryKeys.compare(a, i, b, j);
+    while (i < offsets.length && j < b.size()) {
+      int order = PrimaryKeys.compare(a, offsets[i], b, j);
       if (order == 0) {
-        common.add(i);
+        common.add(offsets[i]);
       }
       i += order <= 0 ? 1 : 0;
       j += order >= 0 ? 1 : 0;
     }
-    return a.take(common.toArray());
+    return common.toArray();
+  }
+
+  private ReadModifyWrite.Part counted(VChannel shard, ReadModifyWrite.Part part) {
+    int changed =
+        Objects.requireNonNull(matched.get(shard)).size() - part.outcome().skipped().cardinality();
+    BitSet skipped = new BitSet();
+    skipped.set(0, skipping.contains(shard));
+    return new ReadModifyWrite.Part(part.messages(), new WriteProgress.Outcome(changed, skipped));
   }
 
   /// The reads of one attempt, all at its timestamp.
@@ -157,7 +182,7 @@ final class FilteredDelete {
     private final Set<VChannel> shards;
     private final ReadRequest.Guarantee guarantee;
 
-    /// Whether the delete covers several partitions that can be released separately.
+    /// Whether the write covers several partitions that can be released separately.
     private final boolean spansPartitions;
 
     Reads(
@@ -208,7 +233,7 @@ final class FilteredDelete {
                 throw DbException.withFields(
                         ErrorCode.PARTITION_NOT_LOADED, "partition", each.name())
                     .inContext(
-                        "a delete by filter covers all partitions; load the collection, or name a loaded partition");
+                        "a delete or update by filter covers all partitions; load the collection, or name a loaded partition");
               }
             }
           });
@@ -217,7 +242,7 @@ final class FilteredDelete {
     /// Fails with PARAMETER_INVALID if some of the `found` matches of `filter` depend on a path
     /// that no row has.
     CompletableFuture<Void> checkPaths(Expr filter, int found) {
-      // Once a shard has committed, this delete itself may have removed the rows with the path.
+      // Once a shard has committed, this write itself may have removed the rows with the path.
       if (found == 0
           || !isFirstPass
           || !matched.isEmpty()
@@ -226,7 +251,7 @@ final class FilteredDelete {
       }
       Set<FieldRef> missing = new LinkedHashSet<>();
       return Futures.forEach(
-              MissingPaths.matchedBy(filter),
+              MissingPaths.matchedBy(filter).stream().filter(path -> !change.adds(path)).toList(),
               path -> anyRowHas(path).thenApply(has -> has || missing.add(path)))
           .thenCompose(_ ->
               missing.isEmpty()
@@ -261,11 +286,11 @@ final class FilteredDelete {
     }
   }
 
-  private static DbException missingPath(FieldRef path) {
+  private DbException missingPath(FieldRef path) {
     StringBuilder name = new StringBuilder(path.field().name());
     path.path().forEach(step -> name.append("[\"").append(step).append("\"]"));
     return DbException.invalid(
-        "no row has %s, and the filter matches rows only because they lack it; nothing was deleted. Check its spelling, or remove the condition"
-            .formatted(ErrorText.abbreviate(name.toString(), 256)));
+        "no row has %s, and the filter matches rows only because they lack it; nothing was %sd. Check its spelling, or remove the condition"
+            .formatted(ErrorText.abbreviate(name.toString(), 256), change.verb()));
   }
 }
