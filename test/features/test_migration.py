@@ -356,7 +356,10 @@ def test_copies_row_policies_and_follows_their_changes(source, server):
     client.create_row_policy(name, "own", "permissive", ["query"], using_expr="id in $current_principal_tags['keys']")
     client.set_rls_principal_tags(name, "ann", {"keys": [0], "old": 1})
     client.set_rls_principal_tags(name, "bob", {"keys": [1]})
+    client.create_row_policy(name, "recent", "restrictive", ["query"], using_expr="updated == 1")
     migrate(server, source.uri, name)
+    client.drop_row_policy(name, "recent")
+    source.rest("collections/fields/drop", collectionName=name, fieldName="updated")  # This needs a new copy.
     client.delete_rls_principal_tags(name, "bob")
     client.delete_rls_principal_tags(name, "ann", ["old"])
     client.set_rls_principal_tags(name, "ann", {"keys": [2, 3]})

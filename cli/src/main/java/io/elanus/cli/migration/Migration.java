@@ -260,6 +260,11 @@ final class Migration implements AutoCloseable {
     if (itsHolder != null) {
       successor.lockedBy(itsHolder).drop();
     }
+    if (RowSecurity.of(copy.properties()).isEnabled()) {
+      // The successor would inherit these, although a policy may name a field that it lacks.
+      new RemotePolicies(target).dropPolicies();
+      target.resetProperties(Set.copyOf(RowSecurity.KEYS), definition);
+    }
     create(successor);
     try {
       target
