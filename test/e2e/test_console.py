@@ -1087,7 +1087,7 @@ def test_documents_with_the_default_model_rank_like_the_command(page, run_code, 
 
 def test_an_excerpt_shows_stemmed_matches_after_multibyte_text(page, cinema):
     visit(page, cinema, f"search?name={FILMS}")
-    search(page, "the falcon nests")
+    search(page, "the flacon nests")
     expect(page.locator("mark")).to_have_text(["Falcons", "nesting"])
     expect(page.locator(".hits .text")).to_contain_text("…")
     page.get_by_role("button", name="Show all").click()

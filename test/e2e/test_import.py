@@ -147,6 +147,8 @@ def test_several_columns_are_searched_and_long_texts_are_split(server, tmp_path)
     command = ["import", file, "--collection", "films", "--embed", "plot", "--embed", "title", "--model", "none"]
     assert types(server.json(*command))["plot"] == "Text"
     assert [[hit["fields"]["id"] for hit in server.json("search", "films", query)] for query in ("heat", "kite")] == [[2], [1]]
+    assert [hit["fields"]["id"] for hit in server.json("search", "films", "robery")] == [2]
+    assert server.json("search", "films", "robery", "--fuzziness", 0) == []
     table = server.run("search", "films", "kite")
     assert max(map(len, table.stdout.splitlines())) <= 120 and "note9" in table.stderr
 

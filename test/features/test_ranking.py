@@ -89,6 +89,17 @@ def test_hybrid_search_is_sorted(server, client):
     assert [int(hit["id"]) for hit in hits] == expected
 
 
+def test_typos_and_prefixes_are_found_and_marked(client):
+    highlighter = LexicalHighlighter(pre_tags=["["], post_tags=["]"], highlight_search_text=True, fragment_size=200, fragment_offset=200)
+    params = {"elanus.fuzziness": "auto", "elanus.prefix": True}
+    expected = {key: [row["text"].replace("lamp", "[lamp]").replace("red", "[red]")]
+                for key, row in ROWS.items() if not row["text"].startswith("blue kite")}
+    request = AnnSearchRequest(["lapm r"], "sparse", {"params": dict(params)}, limit=300)
+    for hits in (client.search(NAME, ["lapm r"], anns_field="sparse", search_params=params, limit=300, highlighter=highlighter),
+                 client.hybrid_search(NAME, [request], RRFRanker(), limit=300, highlighter=highlighter)):
+        assert {hit["id"]: hit["highlight"]["text"]["fragments"] for hit in hits[0]} == expected
+
+
 def test_hybrid_search_marks_the_terms_of_all_text_searches(client):
     searches = [*both("lamp", limit=20), AnnSearchRequest(["red"], "sparse", {}, limit=5)]
     highlighter = LexicalHighlighter(pre_tags=["["], post_tags=["]"], highlight_search_text=True, fragment_size=200, fragment_offset=200)

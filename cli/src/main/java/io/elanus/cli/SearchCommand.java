@@ -1,5 +1,6 @@
 package io.elanus.cli;
 
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.RemoteCollection;
 import io.elanus.cli.source.DerivedFields;
@@ -24,6 +25,9 @@ final class SearchCommand implements Command {
 
   /// The member of a REST hit that holds its score, even if a field has that name.
   private static final String SCORE = "distance";
+
+  /// The type of a BM25 function in the description of a collection.
+  private static final int BM25 = 1;
 
   /// Each search of a hybrid search returns at least this many candidates for the fusion.
   private static final int MIN_CANDIDATES = 50;
@@ -55,6 +59,8 @@ final class SearchCommand implements Command {
       --limit N              The number of hits (default: 5).
       --filter EXPRESSION    Considers only the rows that match, such as 'year >= 2020'.
       --field NAME           Searches only this vector field.
+      --fuzziness EDITS      The typos that a keyword may have: 0, 1, 2 or auto (default: the collection's
+                             property elanus.fuzziness, or else auto).
       --output FIELD,...     The fields to print (default: all but vectors, as far as they fit).
     """;
   }
@@ -67,7 +73,15 @@ final class SearchCommand implements Command {
   @Override
   public List<String> options() {
     return List.of(
-        "db=", "principal=", "skip-rls", "json", "limit=", "filter=", "field=", "output=");
+        "db=",
+        "principal=",
+        "skip-rls",
+        "json",
+        "limit=",
+        "filter=",
+        "field=",
+        "fuzziness=",
+        "output=");
   }
 
   @Override
@@ -81,6 +95,7 @@ final class SearchCommand implements Command {
       field = "embedding";
     }
     List<ObjectNode> searches = searches(invocation, fields, field);
+    tolerateTypos(searches, described, invocation.option("fuzziness"));
     ObjectNode request = collection.request().put("limit", limit);
     ResultRows results = new ResultRows(invocation, collection, described);
     Optional<DefaultModel> model =
@@ -122,6 +137,36 @@ final class SearchCommand implements Command {
     }
     results.print(json, json, invocation.argument(1));
     return true;
+  }
+
+  /// Sets the fuzziness of the BM25 searches: the `chosen` one, or else that of the collection, or
+  /// else `auto`.
+  private static void tolerateTypos(
+      List<ObjectNode> searches, JsonNode described, @Nullable String chosen) {
+    if (chosen == null
+        && described
+            .path("properties")
+            .findValuesAsString("key")
+            .contains(PropertyKeys.FUZZINESS)) {
+      return;
+    }
+    List<JsonNode> outputs =
+        described
+            .path("functions")
+            .valueStream()
+            .filter(function -> function.path("type").asInt(0) == BM25)
+            .map(function -> function.path("outputFieldNames").path(0))
+            .toList();
+    List<ObjectNode> byKeywords =
+        searches.stream().filter(search -> outputs.contains(search.path("annsField"))).toList();
+    if (chosen != null && byKeywords.isEmpty()) {
+      throw new CommandException("--fuzziness needs a search of a field with a BM25 function");
+    }
+    for (ObjectNode search : byKeywords) {
+      search
+          .putObject("searchParams")
+          .put(PropertyKeys.FUZZINESS, chosen == null ? "auto" : chosen);
+    }
   }
 
   /// Returns whether the weights apply. Scores tell a weak keyword match from a strong one, which

@@ -31,6 +31,13 @@ public final class PropertyKeys {
   /// The search parameter for the number of hits that are reranked or sorted.
   public static final String CANDIDATES = "elanus.candidates";
 
+  /// The edits by which a word of a BM25 query may differ from a term: 0, 1, 2 or `auto`. Also a
+  /// search parameter.
+  public static final String FUZZINESS = "elanus.fuzziness";
+
+  /// Whether the last word of a BM25 query may be the start of a term. Also a search parameter.
+  public static final String PREFIX = "elanus.prefix";
+
   /// Whether loaded data is memory-mapped. Also valid on fields and indexes.
   public static final String MMAP = "mmap.enabled";
 

@@ -13,6 +13,7 @@ import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.sparse.TermStatistics;
 import io.elanus.engine.segment.format.HashedKeys;
+import io.elanus.engine.segment.memory.TermDictionaries;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -78,6 +79,9 @@ public interface Segment {
 
   /// Adds the selected rows of a sparse field to the BM25 statistics in `out`.
   void collectTermStatistics(FieldId field, Selection selection, TermStatistics out);
+
+  /// Returns the terms of the text fields, which indexes have only as hashes.
+  TermDictionaries termDictionaries();
 
   /// Returns the selected rows in primary key order, with only the newest row of each key.
   ///

@@ -45,6 +45,8 @@ final class CreateCollectionHandler implements RouteHandler {
           PropertyKeys.WARMUP_VECTOR_INDEX,
           PropertyKeys.HISTORY_SECONDS,
           PropertyKeys.SEARCH_RECALL,
+          PropertyKeys.FUZZINESS,
+          PropertyKeys.PREFIX,
           WritePolicy.ON_CONFLICT,
           WritePolicy.VERSION_FIELD,
           WritePolicy.VERSION_RULE,

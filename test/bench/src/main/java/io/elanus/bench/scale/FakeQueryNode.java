@@ -97,6 +97,12 @@ final class FakeQueryNode implements QueryNodeService {
   }
 
   @Override
+  public CompletableFuture<SegmentExpansions> expandTerms(
+      CallContext context, ExpandSegmentTerms request) {
+    return CompletableFuture.failedFuture(DbException.of(ErrorCode.UNIMPLEMENTED));
+  }
+
+  @Override
   public CompletableFuture<SegmentTerms> countTerms(
       CallContext context, CountSegmentTerms request) {
     return CompletableFuture.failedFuture(DbException.of(ErrorCode.UNIMPLEMENTED));

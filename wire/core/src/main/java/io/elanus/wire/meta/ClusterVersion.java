@@ -33,7 +33,7 @@ public final class ClusterVersion {
   /// From this version on, every proxy enforces row policies.
   public static final int ROW_POLICIES = 12;
 
-  public static final int LATEST = 12;
+  public static final int LATEST = 13;
 
   /// The version to which tests upgrade. It has the formats of [#LATEST], and its number is so high
   /// that no release will take its data for its own.

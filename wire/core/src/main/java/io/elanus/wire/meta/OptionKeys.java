@@ -36,6 +36,8 @@ public final class OptionKeys {
                     Stream.of(
                         PropertyKeys.HISTORY_SECONDS,
                         PropertyKeys.SEARCH_RECALL,
+                        PropertyKeys.FUZZINESS,
+                        PropertyKeys.PREFIX,
                         RowSecurity.PRINCIPAL_IS_USER),
                     WritePolicy.KEYS.stream())
                 .toList();
@@ -50,6 +52,8 @@ public final class OptionKeys {
             List.of(
                 PropertyKeys.SEARCH_RECALL,
                 PropertyKeys.CANDIDATES,
+                PropertyKeys.FUZZINESS,
+                PropertyKeys.PREFIX,
                 History.AS_OF,
                 ImportStatus.REQUIRE_NO_JOBS);
         case OTHER -> List.of();

@@ -67,6 +67,9 @@ public interface QueryNodeService {
   /// Collects BM25 corpus statistics from segments.
   CompletableFuture<SegmentTerms> countTerms(CallContext context, CountSegmentTerms request);
 
+  /// Finds the terms that fuzzy words and prefixes match in segments.
+  CompletableFuture<SegmentExpansions> expandTerms(CallContext context, ExpandSegmentTerms request);
+
   /// Reads the output fields of rows that [#search] or [#query] found. Fails with
   /// `PARAMETER_INVALID` if they exceed the output limit.
   CompletableFuture<FetchedRows> fetch(CallContext context, FetchRows request);
@@ -252,6 +255,13 @@ public interface QueryNodeService {
 
   /// The BM25 statistics of some segments. The components are those of [ReadResponse.TermCounts].
   record SegmentTerms(long rows, long length, long[] rowsWithTerm) {}
+
+  /// Requests that `request` run on `segments` as of `snapshot`.
+  record ExpandSegmentTerms(
+      List<SegmentId> segments, ReadSnapshot snapshot, ReadRequest.ExpandTerms request) {}
+
+  /// The terms that the requested `words` match in some segments, in request order.
+  record SegmentExpansions(List<TermExpansion> words) {}
 
   /// Requests the values of individual rows.
   ///

@@ -60,6 +60,7 @@ public sealed interface ReadRequest {
               s.outputLimit);
       case Query q -> new Query(scope, q.guarantee, filter, q.outputs, q.limit, q.outputLimit);
       case CountTerms terms -> new CountTerms(scope, terms.guarantee, terms.field, terms.terms);
+      case ExpandTerms e -> new ExpandTerms(scope, e.guarantee, filter, e.field, e.inputs, e.words);
       case Count count -> new Count(scope, count.guarantee, filter, count.reduction);
     };
   }
@@ -303,6 +304,29 @@ public sealed interface ReadRequest {
       return "";
     }
   }
+
+  /// A request for the terms that the `words` of BM25 queries match in the rows that pass the
+  /// filter, which returns [ReadResponse.Expansions].
+  ///
+  /// @param field the sparse output field of the BM25 function
+  /// @param inputs its text field, followed by the field that names each row's analyzer, if any
+  record ExpandTerms(
+      Scope scope,
+      Guarantee guarantee,
+      String filter,
+      FieldId field,
+      List<FieldId> inputs,
+      List<Word> words)
+      implements ReadRequest {
+    @Override
+    public ExpandTerms withFilter(String newFilter) {
+      return new ExpandTerms(scope, guarantee, newFilter, field, inputs, words);
+    }
+  }
+
+  /// An analyzed `term` that also matches those within `maxEdits` and, with `prefix`, those that
+  /// start with it.
+  record Word(String term, int maxEdits, boolean prefix) {}
 
   /// A count of the matching rows, which returns [ReadResponse.Counted].
   ///

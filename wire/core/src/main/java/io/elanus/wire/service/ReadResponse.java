@@ -33,6 +33,7 @@ public sealed interface ReadResponse {
       case Counted counted ->
           counted.reduced == null ? 0 : Columns.sizeBytes(counted.reduced.columns);
       case TermCounts counts -> 8L * counts.rowsWithTerm.length;
+      case Expansions expansions -> TermExpansion.sizeBytes(expansions.words);
     };
   }
 
@@ -102,6 +103,11 @@ public sealed interface ReadResponse {
   /// @param mayRepeatKeys whether sorted rows may include some that a newer match of their primary
   ///   key supersedes
   record Reduced(List<Column> columns, boolean mayRepeatKeys) {}
+
+  /// The terms that the requested `words` match in a shard, in request order.
+  ///
+  /// @param cost the execution statistics
+  record Expansions(List<TermExpansion> words, Cost cost) implements ReadResponse {}
 
   /// The BM25 corpus statistics of a shard.
   ///

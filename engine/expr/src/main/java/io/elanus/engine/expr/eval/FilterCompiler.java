@@ -125,11 +125,14 @@ public final class FilterCompiler {
       case Expr.TimestampCompare e ->
           new TimestampNode(slot(e.field()), e.shift(), e.op(), e.instantMicros());
       case Expr.Spatial e -> new SpatialNode(slot(e.field()), e);
+      case Expr.TextMatch e when !e.isExact() ->
+          FuzzyMatchNode.textMatch(
+              slot(e.field()), e.field().field(), e.query(), e.minimumShouldMatch(), e.tolerance());
       case Expr.TextMatch e ->
           TextMatchNode.textMatch(
               slot(e.field()), e.field().field(), e.query(), e.minimumShouldMatch());
       case Expr.FuzzyMatch e ->
-          new FuzzyMatchNode(slot(e.field()), e.field().field(), e.query(), e.maxEdits());
+          FuzzyMatchNode.withinEdits(slot(e.field()), e.field().field(), e.query(), e.maxEdits());
       case Expr.PhraseMatch e ->
           TextMatchNode.phraseMatch(slot(e.field()), e.field().field(), e.query(), e.slop());
       case Expr.RandomSample _ -> throw new IllegalStateException("random_sample must be the root");

@@ -1,104 +1,53 @@
 package io.elanus.engine.expr.node;
 
-import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.base.work.WorkScope;
+import io.elanus.engine.expr.source.ChunkCursor;
 import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
-import io.elanus.engine.text.analyzer.TextValues;
-import io.elanus.engine.text.token.Token;
-import java.lang.foreign.MemorySegment;
-import java.util.HashSet;
+import io.elanus.engine.text.fuzzy.FuzzyTerm;
+import io.elanus.engine.text.fuzzy.TermDictionary;
+import io.elanus.engine.text.fuzzy.Tolerance;
+import io.elanus.engine.text.terms.TermQuery;
 import java.util.List;
-import java.util.Set;
+import java.util.function.Function;
 
-/// Evaluates `text_match_fuzzy`: a row matches if one of its terms is within `maxEdits` of a query
-/// term. An edit inserts, deletes or substitutes a code point, or transposes two adjacent ones. No
-/// code point is edited twice.
-///
-/// The term index stores only hashes, so every row is analyzed at query time.
+/// Evaluates `text_match_fuzzy`, and `text_match` with a [Tolerance]. It finds the matching terms
+/// in the field's dictionary, and their rows in its term index.
 ///
 /// Immutable.
-public final class FuzzyMatchNode extends StringNodes.VariableWidthNode {
-  /// Bounds the set that keeps the repeated terms of a row from being compared again.
-  private static final int MAX_SEEN_TERMS = 4096;
-
+public final class FuzzyMatchNode extends FieldNode {
   private final Analyzer analyzer;
-  private final List<int[]> terms;
-  private final int maxEdits;
+  private final Function<TermDictionary, TermQuery> expand;
 
-  public FuzzyMatchNode(int slot, FieldSchema field, String query, int maxEdits) {
+  private FuzzyMatchNode(int slot, Analyzer analyzer, List<FuzzyTerm> words, int minimum) {
     super(slot);
-    this.analyzer = FieldAnalyzer.of(field).defaultAnalyzer();
-    this.terms =
-        analyzer.forQueries().tokens(query).stream()
-            .map(Token::term)
-            .map(FuzzyMatchNode::codePoints)
-            .toList();
-    this.maxEdits = maxEdits;
+    this.analyzer = analyzer;
+    this.expand = dictionary -> TermQuery.expand(words, minimum, dictionary);
   }
 
-  private static int[] codePoints(String term) {
-    return term.codePoints().toArray();
+  /// Creates a node that matches rows with at least `minimum` of the words of `text`.
+  public static FuzzyMatchNode textMatch(
+      int slot, FieldSchema field, String text, int minimum, Tolerance tolerance) {
+    Analyzer analyzer = FieldAnalyzer.of(field).defaultAnalyzer();
+    return new FuzzyMatchNode(slot, analyzer, tolerance.analyze(analyzer, text), minimum);
+  }
+
+  /// Creates a node that matches rows with a term within `maxEdits` of any word of `text`.
+  public static FuzzyMatchNode withinEdits(int slot, FieldSchema field, String text, int maxEdits) {
+    Analyzer analyzer = FieldAnalyzer.of(field).defaultAnalyzer();
+    List<FuzzyTerm> words =
+        analyzer.forQueries().tokens(text).stream()
+            .map(token -> new FuzzyTerm(token.term(), maxEdits, /* isPrefix= */ false))
+            .toList();
+    return new FuzzyMatchNode(slot, analyzer, words, /* minimum= */ 1);
   }
 
   @Override
-  boolean test(byte[] bytes, int from, int to) {
-    Set<String> seen = new HashSet<>();
-    boolean[] found = {false};
-    try (var _ = WorkScope.temporary()) {
-      analyzer.tokenizeStored(
-          TextValues.decode(MemorySegment.ofArray(bytes).asSlice(from, to - from)),
-          token -> {
-            if (seen.size() == MAX_SEEN_TERMS) {
-              seen.clear();
-            }
-            found[0] = found[0] || (seen.add(token.term()) && matches(codePoints(token.term())));
-          });
-    }
-    return found[0];
+  public void fill(ChunkCursor chunk, long[] mask, long[] out) {
+    chunk.matchExpandedTerms(slot, expand, analyzer, mask, out);
   }
 
-  private boolean matches(int[] term) {
-    WorkScope.checkCancelled();
-    for (int[] queryTerm : terms) {
-      if (Math.abs(term.length - queryTerm.length) <= maxEdits
-          && editDistance(term, queryTerm) <= maxEdits) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /// Returns the optimal string alignment (restricted Damerau-Levenshtein) distance, keeping three
-  /// rows of the matrix.
-  static int editDistance(int[] a, int[] b) {
-    int[] twoAbove = new int[b.length + 1];
-    int[] above = new int[b.length + 1];
-    int[] row = new int[b.length + 1];
-    for (int j = 0; j <= b.length; j++) {
-      row[j] = j;
-    }
-    Cancellation cancellation = WorkScope.cancellation();
-    for (int i = 1; i <= a.length; i++) {
-      cancellation.check();
-      int[] recycled = twoAbove;
-      twoAbove = above;
-      above = row;
-      row = recycled;
-      row[0] = i;
-      for (int j = 1; j <= b.length; j++) {
-        int substitution = above[j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1);
-        row[j] = Math.min(substitution, 1 + Math.min(above[j], row[j - 1]));
-        if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1]) {
-          row[j] = Math.min(row[j], 1 + twoAbove[j - 2]);
-        }
-      }
-    }
-    return row[b.length];
-  }
-
-  /// Analyzing every row makes this the most expensive predicate; a numeric comparison costs 1.
+  /// A word may stand for many terms; a numeric comparison costs 1.
   @Override
   public int cost() {
     return 100;

@@ -14,10 +14,14 @@ import io.elanus.engine.expr.tree.LikePattern;
 import io.elanus.engine.expr.tree.MatchMode;
 import io.elanus.engine.expr.tree.TimeShift;
 import io.elanus.engine.expr.tree.Value;
+import io.elanus.engine.text.fuzzy.Tolerance;
+import io.elanus.engine.text.fuzzy.Tolerance.Fuzziness;
 import java.time.ZoneId;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.locationtech.jts.geom.Geometry;
 import org.locationtech.jts.geom.Point;
@@ -161,13 +165,48 @@ final class FunctionParser {
         parser.requireString(
             parser.parseOperand(), "text_match query", "text_match expression", from);
     int minimum = 1;
-    if (parser.accept(TokenKind.COMMA)) {
-      parser.expect(TokenKind.MINIMUM_SHOULD_MATCH, "minimum_should_match");
+    Fuzziness fuzziness = Fuzziness.ZERO;
+    boolean prefix = false;
+    Set<String> options = new HashSet<>();
+    while (parser.accept(TokenKind.COMMA)) {
+      String option =
+          parser.accept(TokenKind.MINIMUM_SHOULD_MATCH)
+              ? "minimum_should_match"
+              : parser
+                  .expect(TokenKind.IDENTIFIER, "minimum_should_match")
+                  .toLowerCase(Locale.ROOT);
+      if (!options.add(option)) {
+        throw ParseFailure.parameterError("text_match has the option " + option + " twice");
+      }
       parser.expect(TokenKind.ASSIGN, "'='");
-      minimum = minimumShouldMatch(parser.expect(TokenKind.INTEGER, "IntegerConstant"));
+      switch (option) {
+        case "minimum_should_match" ->
+            minimum = minimumShouldMatch(parser.expect(TokenKind.INTEGER, "IntegerConstant"));
+        case "fuzziness" -> fuzziness = fuzziness();
+        case "prefix" ->
+            prefix = Booleans.isTrue(parser.expect(TokenKind.BOOLEAN, "true or false"));
+        default ->
+            throw ParseFailure.parameterError(
+                "invalid option \"%s\" for text_match, expected minimum_should_match, fuzziness or prefix"
+                    .formatted(option));
+      }
     }
     expectClose();
-    return new Operand.Condition(new Expr.TextMatch(field, query, minimum));
+    return new Operand.Condition(
+        new Expr.TextMatch(field, query, minimum, new Tolerance(fuzziness, prefix)));
+  }
+
+  /// Consumes a number or `auto`, with or without quotes.
+  private Fuzziness fuzziness() {
+    String text =
+        parser.expect(
+            parser.peek() == TokenKind.END ? TokenKind.INTEGER : parser.peek(), "fuzziness");
+    Fuzziness fuzziness = Fuzziness.parse(text.replace("\"", "").replace("'", ""));
+    if (fuzziness == null) {
+      throw ParseFailure.parameterError(
+          "fuzziness should be " + Fuzziness.VALUES + ", got " + text);
+    }
+    return fuzziness;
   }
 
   private static int minimumShouldMatch(String literal) {

@@ -141,7 +141,7 @@ public final class FilterRewriter {
       case Expr.In e when isUnion -> new Term(e.field(), Kind.IN, negated, e);
       case Expr.Contains e when e.values().size() == 1 || e.mode() == containsMode(isUnion) ->
           new Term(e.field(), Kind.CONTAINS, negated, e);
-      case Expr.TextMatch e when isUnion && e.minimumShouldMatch() == 1 ->
+      case Expr.TextMatch e when isUnion && e.minimumShouldMatch() == 1 && e.isExact() ->
           new Term(e.field(), Kind.TEXT_MATCH, negated, e);
       default -> null;
     };

@@ -18,6 +18,8 @@ import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.json.ShreddedJson;
 import io.elanus.engine.expr.tree.Condition;
 import io.elanus.engine.text.analyzer.Analyzer;
+import io.elanus.engine.text.analyzer.TextValues;
+import io.elanus.engine.text.fuzzy.TermDictionary;
 import io.elanus.engine.text.terms.TermIndex;
 import io.elanus.engine.text.terms.TermQuery;
 import java.lang.foreign.MemorySegment;
@@ -28,6 +30,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -354,6 +357,32 @@ public final class ChunkCursor {
       TermIndex.matchUnindexed(query, column(slot), start(slot), rows, analyzer, mask, out);
     } else {
       touch("term index", terms.match(query, column(slot), from, rows, analyzer, out));
+    }
+  }
+
+  /// Like [#matchTerms], for the query that `expand` derives from a dictionary of the field. It is
+  /// called once per evaluation, or for each chunk if the source has no dictionary.
+  public void matchExpandedTerms(
+      int slot,
+      Function<TermDictionary, TermQuery> expand,
+      Analyzer analyzer,
+      long[] mask,
+      long[] out) {
+    TermDictionary shared = usesDefault(slot) ? null : source.dictionary(fields.get(slot));
+    if (shared != null) {
+      matchTerms(slot, stateOf(expand, () -> expand.apply(shared)), analyzer, mask, out);
+      return;
+    }
+    try (var _ = WorkScope.temporary()) {
+      TermDictionary own = TermDictionary.onHeap();
+      own.addRows(
+          rows,
+          (row, tokens) -> {
+            if ((mask[row >> 6] >>> row & 1) != 0) {
+              analyzer.tokenizeStored(TextValues.read(column(slot), start(slot) + row), tokens);
+            }
+          });
+      matchTerms(slot, expand.apply(own), analyzer, mask, out);
     }
   }
 

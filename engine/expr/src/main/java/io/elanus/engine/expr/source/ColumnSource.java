@@ -3,8 +3,10 @@ package io.elanus.engine.expr.source;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.json.ShreddedJson;
+import io.elanus.engine.text.fuzzy.TermDictionary;
 import io.elanus.engine.text.terms.TermIndex;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +25,12 @@ public interface ColumnSource {
   /// Returns the text match index of a string field, or null if values must be analyzed on each
   /// read.
   default @Nullable TermIndex terms(FieldId id) {
+    return null;
+  }
+
+  /// Returns a dictionary with all terms of a string field, or null if values must be analyzed on
+  /// each read.
+  default @Nullable TermDictionary dictionary(FieldSchema field) {
     return null;
   }
 

@@ -1,5 +1,6 @@
 package io.elanus.engine.expr.tree;
 
+import io.elanus.engine.text.fuzzy.Tolerance;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -113,9 +114,18 @@ public sealed interface Expr {
   /// @param predicate a condition whose fields were created by [FieldRef#ofElement]
   record Match(String struct, MatchMode mode, long threshold, Expr predicate) implements Expr {}
 
-  /// `text_match(field, query, minimum_should_match=N)`.
-  record TextMatch(FieldRef field, String query, int minimumShouldMatch)
-      implements FieldPredicate {}
+  /// `text_match(field, query, minimum_should_match=N, fuzziness=F, prefix=P)`.
+  record TextMatch(FieldRef field, String query, int minimumShouldMatch, Tolerance tolerance)
+      implements FieldPredicate {
+    public TextMatch(FieldRef field, String query, int minimumShouldMatch) {
+      this(field, query, minimumShouldMatch, Tolerance.NONE);
+    }
+
+    /// Returns whether only the query's own terms match.
+    public boolean isExact() {
+      return tolerance.equals(Tolerance.NONE);
+    }
+  }
 
   /// `text_match_fuzzy(field, query, max_edit_distance=N)` with 1 or 2 edits.
   record FuzzyMatch(FieldRef field, String query, int maxEdits) implements FieldPredicate {}

@@ -73,9 +73,7 @@ public final class FilterFormatter {
       case Expr.StringToDouble e -> raw(Expr.StringToDouble.FUNCTION).parenthesized(e.predicate());
       case Expr.ArrayPredicate(Expr inner) -> write(inner);
       case Expr.Match e -> match(e);
-      case Expr.TextMatch e ->
-          match(
-              "text_match", e.field(), e.query(), "minimum_should_match=", e.minimumShouldMatch());
+      case Expr.TextMatch e -> textMatch(e);
       case Expr.FuzzyMatch e ->
           match("text_match_fuzzy", e.field(), e.query(), "max_edit_distance=", e.maxEdits());
       case Expr.PhraseMatch e -> match("phrase_match", e.field(), e.query(), "", e.slop());
@@ -94,6 +92,16 @@ public final class FilterFormatter {
   private void match(Expr.Match e) {
     raw(e.mode().function() + "(" + e.struct() + ", ").write(e.predicate());
     raw(e.mode().hasThreshold() ? ", threshold=" + e.threshold() + ")" : ")");
+  }
+
+  private void textMatch(Expr.TextMatch e) {
+    String tolerance =
+        e.isExact()
+            ? ""
+            : "fuzziness=\"%s\", prefix=%s, "
+                .formatted(e.tolerance().fuzziness().text(), e.tolerance().prefix());
+    String options = tolerance + "minimum_should_match=";
+    match("text_match", e.field(), e.query(), options, e.minimumShouldMatch());
   }
 
   private void like(Expr.Like e) {

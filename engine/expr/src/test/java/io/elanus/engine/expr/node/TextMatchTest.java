@@ -38,6 +38,14 @@ final class TextMatchTest {
         "phrase_match(m, 'brown quick', 1);                      [2]",
         "phrase_match(m, 'quick brown', 3);                      [1, 2]",
         "phrase_match(m, 'fox') or m is null;                    [1, 3, 4]",
+        "text_match(m, 'evre', fuzziness=1);                     [3]",
+        "text_match(m, 'evre', fuzziness=0);                     []",
+        "text_match(m, 'brwon ax', fuzziness=auto);              [1, 2]",
+        "not text_match(m, 'brwon', FUZZINESS='Auto');           [3, 5]",
+        "text_match(m, 'br ev', prefix=true);                    [3]",
+        "text_match(m, 'ev ', prefix=true);                      []",
+        "text_match(m, 'th', prefix=true) or text_match(m, 'ev', prefix=true); [1, 3]",
+        "text_match(m, 'brwon a', prefix=true, minimum_should_match=2, fuzziness=auto); [2]",
         "text_match_fuzzy(m, 'evre', max_edit_distance=1);       [3]",
         "text_match_fuzzy(m, 'Brwn tha', max_edit_distance=1);   [1, 2]",
         "text_match_fuzzy(m, 'foxes', max_edit_distance=1);      []",
@@ -50,23 +58,5 @@ final class TextMatchTest {
 
     assertThat(table().select(expr)).hasToString(expected);
     assertThat(table().parse(FilterFormatter.of(expr))).isEqualTo(expr);
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "kitten, sitting, 3",
-    "ab, ba, 1",
-    "ca, abc, 3",
-    "abcd, acbde, 2",
-    "'', ab, 2",
-    "a\uD83D\uDE00b, ab, 1"
-  })
-  void computesEditDistance(String source, String target, int edits) {
-    int[] a = source.codePoints().toArray();
-    int[] b = target.codePoints().toArray();
-
-    assertThat(FuzzyMatchNode.editDistance(a, b))
-        .isEqualTo(FuzzyMatchNode.editDistance(b, a))
-        .isEqualTo(edits);
   }
 }

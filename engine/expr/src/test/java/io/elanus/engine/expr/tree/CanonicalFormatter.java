@@ -50,7 +50,10 @@ public final class CanonicalFormatter {
       case Expr.Match e ->
           nested(e.mode().function() + " " + e.threshold(), List.of(e.predicate()));
       case Expr.TextMatch e ->
-          open("text_match " + e.minimumShouldMatch()).field(e.field()).text(e.query()).close();
+          open("text_match " + e.minimumShouldMatch() + (e.isExact() ? "" : " " + e.tolerance()))
+              .field(e.field())
+              .text(e.query())
+              .close();
       case Expr.FuzzyMatch e ->
           open("fuzzy_match " + e.maxEdits()).field(e.field()).text(e.query()).close();
       case Expr.PhraseMatch e ->

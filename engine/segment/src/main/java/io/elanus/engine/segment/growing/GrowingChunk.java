@@ -17,6 +17,7 @@ import io.elanus.engine.segment.memory.GrowingColumn.Capacity;
 import io.elanus.engine.segment.memory.ReadEpochs;
 import io.elanus.engine.segment.memory.SegmentArena;
 import io.elanus.engine.segment.memory.ShreddedPaths;
+import io.elanus.engine.text.fuzzy.TermDictionary;
 import io.elanus.engine.text.terms.TermIndex;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -207,16 +208,18 @@ final class GrowingChunk {
 
   /// Returns the first `rows` rows in the form that compiled predicates read.
   ColumnSource source(int rows) {
-    return source(rows, Map.of(), _ -> null);
+    return source(rows, Map.of(), _ -> null, _ -> null);
   }
 
   /// Like [#source(int)], with scalar `indexes` that cover exactly these rows.
   ///
   /// @param derived supplies the segment's column of a field that was added later, or null
+  /// @param dictionaries implements [ColumnSource#dictionary]
   ColumnSource source(
       int rows,
       Map<FieldId, List<ScalarIndex>> indexes,
-      Function<FieldId, @Nullable GrowingColumn> derived) {
+      Function<FieldId, @Nullable GrowingColumn> derived,
+      Function<FieldSchema, @Nullable TermDictionary> dictionaries) {
     return new ColumnSource() {
       @Override
       public int rows() {
@@ -246,6 +249,11 @@ final class GrowingChunk {
         return shreddedPaths
             .computeIfAbsent(id, _ -> new ShreddedPaths(arena))
             .get(Objects.requireNonNull(column(id)), path, row, wantedRows);
+      }
+
+      @Override
+      public @Nullable TermDictionary dictionary(FieldSchema field) {
+        return dictionaries.apply(field);
       }
 
       @Override

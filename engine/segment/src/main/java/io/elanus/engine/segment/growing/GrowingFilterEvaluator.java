@@ -17,6 +17,7 @@ import io.elanus.engine.segment.memory.FunctionBackfill;
 import io.elanus.engine.segment.memory.OnDemandIndexes;
 import io.elanus.engine.segment.memory.OnDemandIndexes.Scalar;
 import io.elanus.engine.segment.memory.SegmentArena;
+import io.elanus.engine.text.fuzzy.TermDictionary;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -101,7 +102,7 @@ final class GrowingFilterEvaluator {
       if (scanFrom >= count) {
         continue;
       }
-      ColumnSource rows = chunk.source(count, Map.of(), backfill::column);
+      ColumnSource rows = chunk.source(count, Map.of(), backfill::column, this::dictionary);
       ColumnSource indexed = indexedPrefix(chunk, scanFrom == 0 ? kinds : List.of());
       IndexPlan plan = indexed.rows() == 0 ? null : filter.predicate().plan(indexed);
       int testedRows = 0;
@@ -154,7 +155,11 @@ final class GrowingFilterEvaluator {
         found.computeIfAbsent(kind.field().id(), _ -> new ArrayList<>()).add(prefix.index());
       }
     }
-    return chunk.source(longest, found, backfill::column);
+    return chunk.source(longest, found, backfill::column, this::dictionary);
+  }
+
+  private TermDictionary dictionary(FieldSchema field) {
+    return segment.termDictionaries().of(List.of(field));
   }
 
   /// Returns a copy of a bit set with room for exactly `rows` rows.

@@ -37,6 +37,7 @@ import io.elanus.engine.segment.memory.GrowingColumn;
 import io.elanus.engine.segment.memory.OnDemandIndexes;
 import io.elanus.engine.segment.memory.SegmentArena;
 import io.elanus.engine.segment.memory.SegmentRefCount;
+import io.elanus.engine.segment.memory.TermDictionaries;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -87,6 +88,7 @@ public final class GrowingSegment implements Segment {
 
   private final GrowingFilterEvaluator filters;
   private final GrowingSearcher searcher;
+  private final TermDictionaries dictionaries;
   private final DeletedRows deletes;
   private final FunctionBackfill backfill;
 
@@ -124,7 +126,7 @@ public final class GrowingSegment implements Segment {
     this.deletes = new DeletedRows(arena);
     this.backfill = new FunctionBackfill(_ -> chunks.batches(rows), arena, Cancellation.NONE);
     this.indexes = new OnDemandIndexes(arena, content.store().epochs(), retired);
-
+    this.dictionaries = new TermDictionaries(arena, this::rows, this::chunks);
     this.filters = new GrowingFilterEvaluator(this, chunks, backfill, indexes, arena);
     this.groups = new GroupOrdinals.Cache(arena);
     this.searcher = new GrowingSearcher(schema, chunks, backfill, codes, indexes);
@@ -203,6 +205,7 @@ public final class GrowingSegment implements Segment {
     return codeBytes
         + chunks.sizeBytes()
         + indexes.sizeBytes()
+        + dictionaries.sizeBytes()
         + keys.sizeBytes()
         + deletes.sizeBytes()
         + backfill.sizeBytes();
@@ -375,6 +378,11 @@ public final class GrowingSegment implements Segment {
     return field == null || !spec.isElementLevel(field.type())
         ? HitIdMapping.ROWS
         : searcher.elements(spec, rows());
+  }
+
+  @Override
+  public TermDictionaries termDictionaries() {
+    return dictionaries;
   }
 
   @Override

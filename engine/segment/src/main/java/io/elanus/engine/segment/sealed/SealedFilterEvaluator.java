@@ -2,6 +2,7 @@ package io.elanus.engine.segment.sealed;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.trace.FilterProfile;
 import io.elanus.engine.expr.eval.CompiledFilter;
 import io.elanus.engine.expr.index.ScalarIndex;
@@ -18,6 +19,8 @@ import io.elanus.engine.segment.format.SegmentMemory;
 import io.elanus.engine.segment.format.ZoneMap;
 import io.elanus.engine.segment.format.ZonePredicate;
 import io.elanus.engine.segment.memory.OnDemandIndexes;
+import io.elanus.engine.segment.memory.TermDictionaries;
+import io.elanus.engine.text.fuzzy.TermDictionary;
 import io.elanus.engine.text.terms.TermIndex;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,6 +41,7 @@ final class SealedFilterEvaluator {
   private final FilterResults cache;
   private final SegmentMemory memory;
   private final OnDemandIndexes automatic;
+  private final TermDictionaries dictionaries;
 
   /// See [SealedSegment#enableAutomaticIndexes]; null until then.
   private volatile @Nullable Function<Runnable, Future<?>> background;
@@ -49,12 +53,14 @@ final class SealedFilterEvaluator {
       SealedColumns columns,
       SegmentIndexes indexes,
       OnDemandIndexes automatic,
+      TermDictionaries dictionaries,
       SegmentMemory memory) {
     this.columns = columns;
     this.indexes = indexes;
     this.memory = memory;
     this.cache = new FilterResults(columns.allocator());
     this.automatic = automatic;
+    this.dictionaries = dictionaries;
   }
 
   /// Returns the columns and indexes in the form that compiled predicates read.
@@ -235,6 +241,11 @@ final class SealedFilterEvaluator {
     @Override
     public @Nullable ShreddedJson shredded(FieldId id, List<String> path, int row, int wantedRows) {
       return columns.shredded(id, path, row, wantedRows);
+    }
+
+    @Override
+    public TermDictionary dictionary(FieldSchema field) {
+      return dictionaries.of(List.of(field));
     }
 
     @Override

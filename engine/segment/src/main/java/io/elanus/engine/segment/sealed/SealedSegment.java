@@ -48,6 +48,7 @@ import io.elanus.engine.segment.memory.DeletedRows;
 import io.elanus.engine.segment.memory.OnDemandIndexes;
 import io.elanus.engine.segment.memory.ReadEpochs;
 import io.elanus.engine.segment.memory.SegmentRefCount;
+import io.elanus.engine.segment.memory.TermDictionaries;
 import io.elanus.engine.storage.object.ObjectReader;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.util.Arrays;
@@ -77,6 +78,7 @@ public final class SealedSegment implements Segment {
   private final SegmentMemory memory;
   private final ReadEpochs indexReads;
   private final OnDemandIndexes onDemand;
+  private final TermDictionaries dictionaries;
   private final DeletedRows deletes;
   private final KeyBloomFilter keyFilter;
   private final SegmentRefCount refCount;
@@ -104,7 +106,8 @@ public final class SealedSegment implements Segment {
     this.mappedFiles = columns.allFiles().toList();
 
     this.onDemand = new OnDemandIndexes(columns.allocator(), indexReads, memory.cancellation());
-    this.filters = new SealedFilterEvaluator(columns, indexes, onDemand, memory);
+    this.dictionaries = new TermDictionaries(columns.allocator(), this::rows, this::chunks);
+    this.filters = new SealedFilterEvaluator(columns, indexes, onDemand, dictionaries, memory);
     this.groups = new GroupOrdinals.Cache(columns.allocator());
     this.deletes = new DeletedRows(columns.allocator());
     this.keyFilter = new KeyBloomFilter(columns.allocator(), memory);
@@ -268,7 +271,11 @@ public final class SealedSegment implements Segment {
 
   @Override
   public long memoryBytes() {
-    return columns.sizeBytes() + indexes.sizeBytes() + onDemand.sizeBytes() + deletes.sizeBytes();
+    return columns.sizeBytes()
+        + indexes.sizeBytes()
+        + onDemand.sizeBytes()
+        + dictionaries.sizeBytes()
+        + deletes.sizeBytes();
   }
 
   @Override
@@ -350,7 +357,7 @@ public final class SealedSegment implements Segment {
         columns.discardDerived();
         filters.discardDerived();
         groups.clear();
-
+        dictionaries.discard();
         onDemand.remove(_ -> true);
         indexes.discardBruteForce();
         interimIndexes = null;
@@ -679,6 +686,11 @@ public final class SealedSegment implements Segment {
     return column == null || !spec.isElementLevel(column.type())
         ? HitIdMapping.ROWS
         : elements(spec, column);
+  }
+
+  @Override
+  public TermDictionaries termDictionaries() {
+    return dictionaries;
   }
 
   @Override

@@ -5,7 +5,7 @@ import io.elanus.engine.text.analyzer.Analyzer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
+import java.util.function.Predicate;
 
 /// Extracts fragments around the matching terms of a text and wraps each match in tags. Successive
 /// matches within a fragment cycle through the tag lists, which must not be empty.
@@ -29,8 +29,8 @@ public record Highlighter(List<String> preTags, List<String> postTags, FragmentO
 
   /// Returns the highlighted fragments in text order, or an empty list if nothing matches.
   ///
-  /// @param terms the analyzed query terms
-  public List<String> fragments(String text, Analyzer analyzer, Set<String> terms) {
+  /// @param terms accepts the terms to mark
+  public List<String> fragments(String text, Analyzer analyzer, Predicate<String> terms) {
     List<Span> matches;
     try (var _ = WorkScope.temporary()) {
       matches = findMatches(text, analyzer, terms);
@@ -56,12 +56,12 @@ public record Highlighter(List<String> preTags, List<String> postTags, FragmentO
   }
 
   /// Returns the ranges of the matching tokens, with adjacent and overlapping ones merged.
-  private static List<Span> findMatches(String text, Analyzer analyzer, Set<String> terms) {
+  private static List<Span> findMatches(String text, Analyzer analyzer, Predicate<String> terms) {
     List<Span> found = new ArrayList<>();
     analyzer.tokenize(
         text,
         token -> {
-          if (terms.contains(token.term())) {
+          if (terms.test(token.term())) {
             WorkScope.reserve(2 * SPAN_BYTES);
             found.add(new Span(token.start(), token.end()));
           }

@@ -54,7 +54,7 @@ final class TermBlock {
   private long bufferedPositions;
 
   /// Looks up the postings of a term in one run or in the buffer.
-  private interface TermDictionary {
+  private interface PostingsLookup {
     PositionPostings.@Nullable Reader find(long term);
   }
 
@@ -151,9 +151,13 @@ final class TermBlock {
     return buffer.isEmpty() ? bytes : bytes + match(this::findBuffered, query, out);
   }
 
-  private static long match(TermDictionary dictionary, TermQuery query, long[] out) {
+  private static long match(PostingsLookup dictionary, TermQuery query, long[] out) {
     return switch (query) {
       case TermQuery.AtLeast atLeast -> matchAtLeast(dictionary, atLeast, out);
+      case TermQuery.Expanded expanded -> {
+        matchExpanded(dictionary, expanded, out);
+        yield 0; // An explanation shows the bytes, which would reveal the words of other rows.
+      }
       case TermQuery.Phrase phrase -> {
         try (var _ = WorkScope.temporary()) {
           yield matchPhrase(dictionary, phrase, out);
@@ -162,7 +166,7 @@ final class TermBlock {
     };
   }
 
-  private static long matchAtLeast(TermDictionary dictionary, TermQuery.AtLeast query, long[] out) {
+  private static long matchAtLeast(PostingsLookup dictionary, TermQuery.AtLeast query, long[] out) {
     short[] matchCounts = query.minimum() > 1 ? new short[ROWS] : null;
     Cancellation cancellation = WorkScope.cancellation();
     long bytes = 0;
@@ -182,7 +186,24 @@ final class TermBlock {
     return bytes;
   }
 
-  private static long matchPhrase(TermDictionary dictionary, TermQuery.Phrase query, long[] out) {
+  private static void matchExpanded(
+      PostingsLookup dictionary, TermQuery.Expanded query, long[] out) {
+    short[] matchCounts = query.minimum() > 1 ? new short[ROWS] : null;
+    for (long[] terms : query.words()) {
+      long[] rows = matchCounts == null ? out : new long[ROWS / 64];
+      long _ = matchAtLeast(dictionary, new TermQuery.AtLeast(terms, /* minimum= */ 1), rows);
+      for (int w = 0; matchCounts != null && w < rows.length; w++) {
+        for (long bits = rows[w]; bits != 0; bits &= bits - 1) {
+          int row = (w << 6) + Long.numberOfTrailingZeros(bits);
+          if (++matchCounts[row] == query.minimum()) {
+            out[w] |= 1L << row;
+          }
+        }
+      }
+    }
+  }
+
+  private static long matchPhrase(PostingsLookup dictionary, TermQuery.Phrase query, long[] out) {
     int n = query.terms().length;
     WorkScope.reserve((long) PHRASE_TERM_BYTES * n);
     PositionPostings.Reader[] postings = new PositionPostings.Reader[n];

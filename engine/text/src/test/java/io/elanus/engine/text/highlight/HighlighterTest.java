@@ -16,7 +16,7 @@ class HighlighterTest {
             List.of("<", "{"),
             List.of(">", "}"),
             new Highlighter.FragmentOptions(size, offset, count));
-    return highlighter.fragments(text, Analyzers.of(""), Set.of("fox", "dog"));
+    return highlighter.fragments(text, Analyzers.of(""), Set.of("fox", "dog")::contains);
   }
 
   @Test

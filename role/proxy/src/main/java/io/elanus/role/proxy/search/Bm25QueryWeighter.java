@@ -1,18 +1,26 @@
 package io.elanus.role.proxy.search;
 
+import io.elanus.base.id.FieldId;
+import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.index.vector.sparse.TermStatistics;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
+import io.elanus.wire.service.TermExpansion;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /// Weights the terms of BM25 queries with global statistics. It sums the document counts and
 /// document frequencies of all shards before the search, so a row's score does not depend on its
 /// shard or segment (decision 0011). The statistics cover all loaded rows, even if the search reads
 /// only some partitions or ignores growing segments.
+///
+/// With [FuzzyQueries], an earlier round finds the terms of their words. That one does respect the
+/// filter, so that the words of other rows change neither hits nor scores.
 ///
 /// Thread-safe.
 final class Bm25QueryWeighter {
@@ -28,8 +36,82 @@ final class Bm25QueryWeighter {
       CachedCollection collection,
       SearchPlan plan,
       ReadRequest.Guarantee guarantee) {
-    int[] terms = TermStatistics.termsOf(plan.queries());
+    FuzzyQueries fuzzy = plan.options().fuzzy();
+    if (fuzzy == null) {
+      return count(context, collection, plan, guarantee, TermStatistics.termsOf(plan.queries()))
+          .thenApply(
+              total -> plan.withBm25Weights(total.applyIdf(plan.queries()), total.averageLength()));
+    }
+    return expand(context, collection, plan, guarantee, fuzzy)
+        .thenCompose(found ->
+            count(context, collection, plan, guarantee, found.termsToCount)
+                .thenCompose(total ->
+                    merge(
+                        context,
+                        collection,
+                        fuzzy.termCount(found.words),
+                        () ->
+                            plan.withBm25Weights(
+                                fuzzy.weigh(found.words, total), total.averageLength()))));
+  }
 
+  private record Expanded(List<TermExpansion> words, int[] termsToCount) {}
+
+  private CompletableFuture<Expanded> expand(
+      CallContext context,
+      CachedCollection collection,
+      SearchPlan plan,
+      ReadRequest.Guarantee guarantee,
+      FuzzyQueries fuzzy) {
+    SearchPlan.Options options = plan.options();
+    List<FieldId> inputs =
+        Objects.requireNonNull(collection.functions().of(plan.field())).inputs().stream()
+            .map(FieldSchema::id)
+            .toList();
+    return shardReader
+        .readAll(
+            context,
+            collection,
+            options.partitions(),
+            (_, shard) ->
+                new ReadRequest.ExpandTerms(
+                    new ReadRequest.Scope(
+                        shard.vchannel(),
+                        collection.id(),
+                        options.partitions(),
+                        options.ignoreGrowing()),
+                    guarantee,
+                    plan.filter().text(),
+                    plan.field().id(),
+                    inputs,
+                    fuzzy.fuzzyWords()))
+        .thenCompose(responses -> {
+          List<List<TermExpansion>> shards =
+              ShardReader.expect(ReadResponse.Expansions.class, responses).stream()
+                  .map(ReadResponse.Expansions::words)
+                  .toList();
+          return merge(
+              context,
+              collection,
+              shards.stream().mapToLong(fuzzy::termCount).sum(),
+              () -> {
+                List<TermExpansion> words = TermExpansion.merge(fuzzy.fuzzyWords().size(), shards);
+                return new Expanded(words, fuzzy.termsToCount(words));
+              });
+        });
+  }
+
+  private <T> CompletableFuture<T> merge(
+      CallContext context, CachedCollection collection, long terms, Supplier<T> step) {
+    return shardReader.steps().merge(context, collection, terms, step);
+  }
+
+  private CompletableFuture<TermStatistics> count(
+      CallContext context,
+      CachedCollection collection,
+      SearchPlan plan,
+      ReadRequest.Guarantee guarantee,
+      int[] terms) {
     return shardReader
         .readAll(
             context,
@@ -45,16 +127,15 @@ final class Bm25QueryWeighter {
                     guarantee,
                     plan.field().id(),
                     terms))
-        .thenApply(responses -> combineStatistics(plan, terms, responses));
+        .thenApply(responses -> combineStatistics(terms, responses));
   }
 
-  private static SearchPlan combineStatistics(
-      SearchPlan plan, int[] terms, List<ReadResponse> responses) {
+  private static TermStatistics combineStatistics(int[] terms, List<ReadResponse> responses) {
     TermStatistics total = new TermStatistics(terms);
     for (var counts : ShardReader.expect(ReadResponse.TermCounts.class, responses)) {
       // In Lucene's terms: docCount, sumTotalTermFreq and the docFreq of each term.
       total.add(counts.rows(), counts.length(), counts.rowsWithTerm());
     }
-    return plan.withBm25Weights(total.applyIdf(plan.queries()), total.averageLength());
+    return total;
   }
 }

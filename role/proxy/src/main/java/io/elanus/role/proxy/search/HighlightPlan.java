@@ -12,8 +12,9 @@ import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
 import io.elanus.engine.text.analyzer.TextValues;
 import io.elanus.engine.text.function.Bm25Function;
+import io.elanus.engine.text.fuzzy.FuzzyTerm;
+import io.elanus.engine.text.fuzzy.Tolerance;
 import io.elanus.engine.text.highlight.Highlighter;
-import io.elanus.engine.text.token.Token;
 import io.elanus.role.proxy.api.HybridSearchRequest;
 import io.elanus.role.proxy.api.SearchRequest;
 import io.elanus.role.proxy.api.SearchResponse;
@@ -31,6 +32,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -64,13 +66,13 @@ final class HighlightPlan {
       FieldSchema field,
       FieldAnalyzer analyzer,
       @Nullable FieldSchema analyzerNameField,
-      List<Set<String>> termsByQuery,
-      Set<String> commonTerms) {
-    Set<String> terms(int query) {
+      List<Set<FuzzyTerm>> termsByQuery,
+      Set<FuzzyTerm> commonTerms) {
+    Set<FuzzyTerm> terms(int query) {
       if (termsByQuery.isEmpty()) {
         return commonTerms;
       }
-      Set<String> terms = new HashSet<>(commonTerms);
+      Set<FuzzyTerm> terms = new HashSet<>(commonTerms);
       terms.addAll(termsByQuery.get(query));
       return terms;
     }
@@ -150,7 +152,7 @@ final class HighlightPlan {
                 + text(query, "type"));
       }
       highlighted.commonTerms.addAll(
-          terms(highlighted.analyzer.defaultAnalyzer(), text(query, "text")));
+          terms(highlighted.analyzer.defaultAnalyzer(), text(query, "text"), Tolerance.NONE));
     }
     return new HighlightPlan(highlighter, List.copyOf(fields.values()));
   }
@@ -171,15 +173,19 @@ final class HighlightPlan {
     }
     Analyzer analyzer =
         function.queryAnalyzer(RequestParams.getString(request.params(), SearchPlan.ANALYZER_NAME));
-    List<Set<String>> termsByQuery = new ArrayList<>();
+    Map<String, String> inner =
+        JsonText.members(RequestParams.getString(request.params(), "params"));
+    Tolerance tolerance =
+        ToleranceParams.resolve(collection, request.params(), inner == null ? Map.of() : inner);
+    List<Set<FuzzyTerm>> termsByQuery = new ArrayList<>();
     for (String text : QueryVectors.decodeStrings(request.queries(), function.type())) {
-      termsByQuery.add(terms(analyzer, text));
+      termsByQuery.add(terms(analyzer, text, tolerance));
     }
     return resolveField(collection, function.input().name(), termsByQuery);
   }
 
   private static HighlightedField resolveField(
-      CachedCollection collection, String name, List<Set<String>> termsByQuery) {
+      CachedCollection collection, String name, List<Set<FuzzyTerm>> termsByQuery) {
     FieldSchema field = collection.schema().field(name);
     if (field == null) {
       throw DbException.invalid("highlight field not found in schema: " + name);
@@ -198,10 +204,8 @@ final class HighlightPlan {
         new HashSet<>());
   }
 
-  private static Set<String> terms(Analyzer analyzer, String text) {
-    Set<String> terms = new HashSet<>();
-    analyzer.forQueries().tokens(text).stream().map(Token::term).forEach(terms::add);
-    return terms;
+  private static Set<FuzzyTerm> terms(Analyzer analyzer, String text, Tolerance tolerance) {
+    return new HashSet<>(tolerance.analyze(analyzer, text));
   }
 
   private static JsonNode array(Map<String, String> params, String key) {
@@ -297,7 +301,7 @@ final class HighlightPlan {
       WorkScope.reserve(LIST_BYTES * hits.keys().size());
       List<List<String>> fragments = new ArrayList<>();
       for (int query = 0; query < hits.counts().length; query++) {
-        Set<String> terms = highlighted.terms(query);
+        Predicate<String> terms = FuzzyTerm.anyOf(highlighted.terms(query));
         for (int hit = 0; hit < hits.counts()[query]; hit++) {
           WorkScope.checkCancelled();
           int row = fragments.size();

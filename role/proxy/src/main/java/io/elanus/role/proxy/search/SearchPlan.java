@@ -47,7 +47,8 @@ record SearchPlan(
   }
 
   /// The options sent to the shards. `metric` is the client's `metric_type` and may be empty;
-  /// `params` are passed to the index.
+  /// `params` are passed to the index. `fuzzy` is null unless BM25 queries have words that match
+  /// other terms than themselves.
   record Options(
       List<PartitionId> partitions,
       boolean ignoreGrowing,
@@ -56,10 +57,11 @@ record SearchPlan(
       Map<String, String> params,
       InternalOptions internal,
       RecallTarget recall,
-      ReadRequest.@Nullable Boosting boosting) {
+      ReadRequest.@Nullable Boosting boosting,
+      @Nullable FuzzyQueries fuzzy) {
     Options withBoosting(ReadRequest.@Nullable Boosting other) {
       return new Options(
-          partitions, ignoreGrowing, iterating, metric, params, internal, recall, other);
+          partitions, ignoreGrowing, iterating, metric, params, internal, recall, other, fuzzy);
     }
   }
 
@@ -201,7 +203,8 @@ record SearchPlan(
             params,
             internal,
             options.recall,
-            options.boosting),
+            options.boosting,
+            options.fuzzy),
         iterator,
         grouping);
   }

@@ -13,7 +13,9 @@ import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.schema.StructSchema;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.ExprAnalysis;
+import io.elanus.engine.text.function.Bm25Function;
 import io.elanus.engine.text.function.TextFunction;
+import io.elanus.engine.text.fuzzy.Tolerance;
 import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.role.proxy.api.SearchRequest;
 import io.elanus.role.proxy.cache.CachedCollection;
@@ -113,6 +115,7 @@ public final class SearchPlanner {
           "nq does not match the number of query vectors", declared, queryCount);
     }
     Map<String, String> searchParams = indexParams(params);
+    FuzzyQueries fuzzy = fuzzyQueries(collection, request, field, searchParams);
     double inherited = RecallTarget.inherited(collection, config.recall().target());
     RecallTarget recall = RecallTarget.resolve(params, searchParams, inherited);
     return new SearchPlan(
@@ -128,7 +131,8 @@ public final class SearchPlanner {
                 searchParams,
                 ReadRequest.Search.InternalOptions.DEFAULT,
                 recall,
-                /* boosting= */ null),
+                /* boosting= */ null,
+                fuzzy),
             iterator,
             grouping)
         .withBoosting(BoostParser.parse(request.functionScore(), collection, filters));
@@ -143,6 +147,32 @@ public final class SearchPlanner {
         : function.encodeQueries(
             QueryVectors.decodeStrings(request.queries(), function.type()),
             RequestParams.getString(request.params(), SearchPlan.ANALYZER_NAME));
+  }
+
+  /// Returns the queries if they tolerate typos or a prefix, and removes the parameters for that
+  /// from `searchParams`, which go to the index.
+  private static @Nullable FuzzyQueries fuzzyQueries(
+      CachedCollection collection,
+      SearchRequest request,
+      FieldSchema field,
+      Map<String, String> searchParams) {
+    FuzzyQueries fuzzy = null;
+    if (collection.functions().of(field) instanceof Bm25Function function) {
+      Tolerance tolerance = ToleranceParams.resolve(collection, request.params(), searchParams);
+      if (!tolerance.equals(Tolerance.NONE)) {
+        String analyzer = RequestParams.getString(request.params(), SearchPlan.ANALYZER_NAME);
+        fuzzy =
+            FuzzyQueries.analyze(
+                QueryVectors.decodeStrings(request.queries(), function.type()),
+                function.queryAnalyzer(analyzer),
+                tolerance);
+      }
+    } else {
+      ToleranceParams.checkAbsent(request.params(), searchParams);
+    }
+    searchParams.remove(PropertyKeys.FUZZINESS);
+    searchParams.remove(PropertyKeys.PREFIX);
+    return fuzzy;
   }
 
   /// Returns the members of the JSON object `params` in a modifiable map.

@@ -33,7 +33,12 @@ public final class UnknownOptions {
               ? "it is an argument of the collection's creation, not a property"
               : switch (place) {
                 case INDEX -> "expected " + IndexMeta.REPLACE;
-                case READ -> "unknown search parameter; expected " + PropertyKeys.SEARCH_RECALL;
+                case READ ->
+                    "unknown search parameter; expected %s, %s or %s"
+                        .formatted(
+                            PropertyKeys.SEARCH_RECALL,
+                            PropertyKeys.FUZZINESS,
+                            PropertyKeys.PREFIX);
                 case DATABASE, COLLECTION -> "expected one of " + place.keys();
                 case OTHER -> "no option of Elanus can be set here";
               };

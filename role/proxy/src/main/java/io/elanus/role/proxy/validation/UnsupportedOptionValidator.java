@@ -8,6 +8,7 @@ import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.common.ingest.RowAssembler;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
+import io.elanus.engine.text.fuzzy.Tolerance.Fuzziness;
 import io.elanus.wire.access.RateClass;
 import io.elanus.wire.meta.OptionKeys;
 import io.elanus.wire.meta.RowSecurity;
@@ -61,6 +62,7 @@ public final class UnsupportedOptionValidator {
           PropertyKeys.ALLOW_INSERT_AUTO_ID,
           PropertyKeys.AUTO_COMPACTION,
           PropertyKeys.IDLE_CLOSE,
+          PropertyKeys.PREFIX,
           RowAssembler.ALLOW_FUNCTION_OUTPUTS,
           FieldAnalyzer.ENABLE_ANALYZER,
           TypeParamKeys.ENABLE_MATCH);
@@ -93,6 +95,8 @@ public final class UnsupportedOptionValidator {
           PropertyKeys.TTL_SECONDS,
           PropertyKeys.TTL_FIELD,
           PropertyKeys.HISTORY_SECONDS,
+          PropertyKeys.FUZZINESS,
+          PropertyKeys.PREFIX,
           WritePolicy.VERSION_FIELD,
           WritePolicy.VERSION_RULE,
           PropertyKeys.PARTITION_KEY_ISOLATION,
@@ -219,6 +223,9 @@ public final class UnsupportedOptionValidator {
     if (key.equals(PropertyKeys.SEARCH_RECALL) && PropertyKeys.tryParseRecall(value) == null) {
       return "expected " + PropertyKeys.SEARCH_RECALL + " with " + RequestParams.RECALL_VALUES;
     }
+    if (key.equals(PropertyKeys.FUZZINESS) && Fuzziness.parse(value) == null) {
+      return "expected " + Fuzziness.VALUES;
+    }
     if (BOOLEAN_KEYS.contains(key) && Booleans.parse(value) == null) {
       return "expected true or false";
     }
@@ -234,6 +241,16 @@ public final class UnsupportedOptionValidator {
     if (asksForRecall(params)) {
       throw recallRejection();
     }
+    for (String key : List.of(PropertyKeys.FUZZINESS, PropertyKeys.PREFIX)) {
+      if (isSet(params.get(key))) {
+        throw UnsupportedFeature.rejection(
+            key, "set it on a BM25 search or sub-search, or pass it to text_match");
+      }
+    }
+  }
+
+  private static boolean isSet(@Nullable String value) {
+    return value != null && !UNSET.contains(value.replace("\"", "").toLowerCase(Locale.ROOT));
   }
 
   /// Returns whether [#CALCULATE_RECALL] is true. Throws `PARAMETER_INVALID` if it is no boolean.
@@ -251,8 +268,7 @@ public final class UnsupportedOptionValidator {
   /// Like [#checkRead], but accepts [#CALCULATE_RECALL].
   public static void checkSearch(Map<String, String> params) {
     READ_FEATURES.forEach((key, feature) -> {
-      String value = params.get(key);
-      if (value != null && !UNSET.contains(value.replace("\"", "").toLowerCase(Locale.ROOT))) {
+      if (isSet(params.get(key))) {
         throw feature.rejection(key);
       }
     });

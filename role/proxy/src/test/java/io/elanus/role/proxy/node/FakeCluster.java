@@ -289,6 +289,7 @@ public final class FakeCluster {
       case ReadRequest.Query query ->
           new ReadResponse.Rows(PrimaryKeys.of(new long[0]), ColumnBatch.EMPTY, cost(request));
       case ReadRequest.Count count -> new ReadResponse.Counted(0, cost(request));
+      case ReadRequest.ExpandTerms _ -> throw new UnsupportedOperationException();
       case ReadRequest.CountTerms count ->
           new ReadResponse.TermCounts(0, 0, new long[count.terms().length], cost(request));
     };

@@ -396,6 +396,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
                 switch (request) {
                   case ReadRequest.Search _ -> "Delegator-Search";
                   case ReadRequest.Query _, ReadRequest.Count _ -> "Delegator-Query";
+                  case ReadRequest.ExpandTerms _ -> "Delegator-ExpandTerms";
                   case ReadRequest.CountTerms _ -> "Delegator-CountTerms";
                 })
             .with("message.vchannel", request.scope().vchannel().name())

@@ -113,6 +113,8 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
       case ReadRequest.Search search -> new SearchRead(shard, context, search, caughtUpAt);
       case ReadRequest.Query query -> new QueryRead(shard, context, query, caughtUpAt);
       case ReadRequest.Count count -> new CountRead(shard, context, count, caughtUpAt);
+      case ReadRequest.ExpandTerms terms ->
+          new TermExpansionRead(shard, context, terms, caughtUpAt);
       case ReadRequest.CountTerms terms -> new TermStatsRead(shard, context, terms, caughtUpAt);
     };
   }

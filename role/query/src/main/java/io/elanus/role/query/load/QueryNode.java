@@ -42,6 +42,7 @@ import io.elanus.role.query.search.SegmentScan;
 import io.elanus.role.query.search.SegmentSearch;
 import io.elanus.role.query.search.SegmentTarget;
 import io.elanus.role.query.search.SegmentWork;
+import io.elanus.role.query.search.TermExpansionScan;
 import io.elanus.role.query.search.TermStatsScan;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.SegmentMeta;
@@ -65,6 +66,7 @@ import io.elanus.wire.service.QueryNodeService.SegmentRows;
 import io.elanus.wire.service.QueryNodeService.SegmentTerms;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ServiceRegistry;
+import io.elanus.wire.service.TermExpansion;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -531,6 +533,52 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     public SegmentTerms result(Execution execution) {
       TermStatistics total = work.total();
       return new SegmentTerms(total.docCount(), total.sumTotalTermFreq(), total.docFreqs());
+    }
+  }
+
+  @Override
+  public CompletableFuture<SegmentExpansions> expandTerms(
+      CallContext context, ExpandSegmentTerms request) {
+    return plan(
+        context,
+        request.snapshot(),
+        !request.request().filter().isEmpty(),
+        () -> startExpansion(context, request));
+  }
+
+  private CompletableFuture<SegmentExpansions> startExpansion(
+      CallContext context, ExpandSegmentTerms request) {
+    List<LoadedSegment> acquired = List.of();
+    try {
+      acquired = segments.acquireAll(request.segments(), request.request().scope().partitions());
+      ExpansionJob job =
+          new ExpansionJob(
+              new TermExpansionScan(
+                  request.request(),
+                  request.snapshot().schema(),
+                  filters(context, acquired, request.snapshot()).apply(request.request().filter()),
+                  targets(acquired, request.snapshot())));
+      return read(context, acquired, () -> job);
+    } catch (RuntimeException | InternalError e) {
+      LoadedSegment.releaseAll(acquired);
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private record ExpansionJob(TermExpansionScan work) implements Job<SegmentExpansions> {
+    @Override
+    public long mergeBytes() {
+      return 0;
+    }
+
+    @Override
+    public long sizeBytes(SegmentExpansions expansions) {
+      return TermExpansion.sizeBytes(expansions.words());
+    }
+
+    @Override
+    public SegmentExpansions result(Execution execution) {
+      return new SegmentExpansions(work.merge(/* remote= */ List.of()));
     }
   }
 

@@ -118,6 +118,12 @@ final class InterceptedQueryNode implements QueryNodeService {
   }
 
   @Override
+  public CompletableFuture<SegmentExpansions> expandTerms(
+      CallContext context, ExpandSegmentTerms request) {
+    return intercept("expandTerms", () -> node.expandTerms(context, request));
+  }
+
+  @Override
   public CompletableFuture<SegmentTerms> countTerms(
       CallContext context, CountSegmentTerms request) {
     return intercept("countTerms", () -> node.countTerms(context, request));

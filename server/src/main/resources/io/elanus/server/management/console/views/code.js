@@ -20,11 +20,13 @@ function python({uri, needsToken, route, request, typeOf, keyType}) {
     const format = {BinaryVector: 'bytes(%)', Int8Vector: 'numpy.array(%, "int8")'}[typeOf(annsField)];
     return format && Array.isArray(value) ? format.replace('%', quote(value)) : quote(value);
   };
+  const paramsOf = ({searchParams}) => JSON.stringify(searchParams ? {params: searchParams} : {});
   const query = ({annsField, data, ids}) => (ids ? `ids=[${keyType === 'Int64' ? ids[0] : quote(ids[0])}]` : `data=[${vectorOf(annsField, data[0])}]`);
   const ranker = ({k, weights}) => (weights ? `WeightedRanker(${weights.join(', ')}, norm_score=False)` : `RRFRanker(${k})`);
   const members = route === 'entities/search'
-    ? [`${query(request)},`, `anns_field=${quote(request.annsField)},`, request.filter && `filter=${quote(request.filter)},`]
-    : ['reqs=[', ...request.search.map(each => `    pymilvus.AnnSearchRequest(${query(each)}, anns_field=${quote(each.annsField)}, param={}, `
+    ? [`${query(request)},`, `anns_field=${quote(request.annsField)},`, request.filter && `filter=${quote(request.filter)},`,
+      request.searchParams && `search_params=${paramsOf(request)},`]
+    : ['reqs=[', ...request.search.map(each => `    pymilvus.AnnSearchRequest(${query(each)}, anns_field=${quote(each.annsField)}, param=${paramsOf(each)}, `
       + `limit=${each.limit}${each.filter ? `, expr=${quote(each.filter)}` : ''}),`), '],', `ranker=pymilvus.${ranker(request.rerank.params)},`];
   const imports = [needsToken && 'os', typeOf(request.annsField) === 'Int8Vector' && 'numpy', 'pymilvus'].filter(Boolean);
   return `${imports.map(name => `import ${name}`).join('\n')}
@@ -60,9 +62,11 @@ function java({uri, needsToken, route, request, typeOf, keyType}) {
   const [type, method, members] = route === 'entities/search' ? ['SearchReq', 'search', [
     request.ids ? `.ids(List.of(${keyType === 'Int64' ? `${request.ids[0]}L` : quote(request.ids[0])}))` : `.data(${list(request)})`,
     `.annsField(${quote(request.annsField)})`, filter(request), `.outputFields${outputs}`,
+    request.searchParams && `.searchParams(java.util.Map.of(${names(Object.entries(request.searchParams).flat())}))`,
   ]] : ['HybridSearchReq', 'hybridSearch', [
     '.searchRequests(List.of(',
     ...request.search.map((each, i) => `    AnnSearchReq.builder().vectors(${list(each)}).vectorFieldName(${quote(each.annsField)})`
+      + (each.searchParams ? `.params(${quote(JSON.stringify(each.searchParams))})` : '')
       + `${filter(each)}.limit(${each.limit}).build()${i < request.search.length - 1 ? ',' : '))'}`),
     ranker(request.rerank.params), `.outFields${outputs}`,
   ]];

@@ -9,7 +9,7 @@ const ACTIVITIES = [
   ['Embedding the query', ['Proxy-EmbedQuery']],
   ['Searching', ['Segment-Search', 'Joint-Search']],
   ['Waiting for recent writes', ['Delegator-waitTSafe']],
-  ['Counting terms for BM25', ['Delegator-CountTerms']],
+  ['Counting terms for BM25', ['Delegator-ExpandTerms', 'Delegator-CountTerms']],
   ['Merging hits and reading fields', ['Delegator-Merge', 'Delegator-Query']],
 ];
 
@@ -18,6 +18,7 @@ function stepName(step) {
     case 'Read': return 'total';
     case 'Remote-Read': return 'on another node';
     case 'Proxy-EmbedQuery': return 'embed the query';
+    case 'Delegator-ExpandTerms': return 'find similar terms';
     case 'Delegator-CountTerms': return 'count terms for BM25';
     case 'Delegator-Search': return 'search shard';
     case 'Delegator-Query': return 'fetch rows';
@@ -46,7 +47,7 @@ function stepDetails({step, startUs, us, steps, failure, 'candidates.scanned': s
 }
 
 // A count of terms has no hits to merge.
-const childrenOf = ({step, steps = []}) => steps.filter(child => step !== 'Delegator-CountTerms' || child.step !== 'Delegator-Merge');
+const childrenOf = ({step, steps = []}) => steps.filter(child => !step.endsWith('Terms') || child.step !== 'Delegator-Merge');
 const flatten = (step, depth = 0) => [{step, depth}, ...childrenOf(step).flatMap(child => flatten(child, depth + 1))];
 
 function Waterfall({root}) {

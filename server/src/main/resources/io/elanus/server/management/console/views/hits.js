@@ -1,9 +1,10 @@
 // The hits of a search, with the terms of the query marked in their texts.
 
 import * as api from '../api.js';
+import {closestTerms} from '../typos.js';
 import {Empty, html, isJoined, link, rowColumns, useState} from '../ui.js';
 
-const BM25 = 1;
+export const BM25 = 1;
 const SOURCE = Symbol('the stored text');
 const SUMMARY_FIELDS = 6;
 const EXCERPT_CHARS = 280, LEAD_CHARS = 80, MAX_PASSAGE_CHARS = 1000;
@@ -39,8 +40,11 @@ export async function findMatches(dbName, collection, annsFields, query, hits) {
     const texts = hits.map(hit => (typeof hit[name] === 'string' ? hit[name] : '').slice(0, MAX_ANALYZED_CHARS / hits.length).toWellFormed());
     const {results: [ofQuery, ...ofHits]} =
       await api.rest('common/run_analyzer', {dbName, collectionName, fieldName, text: [query, ...texts], withDetail: true});
-    const terms = new Set(ofQuery.tokens.map(each => each.token));
-    return [name, ofHits.map(({tokens}, i) => rangesOf(texts[i], tokens.filter(each => terms.has(each.token))))];
+    const words = ofQuery.tokens.map(each => ({term: each.token, isLast: each.endOffset === new TextEncoder().encode(query).length}));
+    return [name, ofHits.map(({tokens}, i) => {
+      const terms = closestTerms(collection, words, new Set(tokens.map(each => each.token)));
+      return rangesOf(texts[i], tokens.filter(each => terms.has(each.token)));
+    })];
   })));
 }
 

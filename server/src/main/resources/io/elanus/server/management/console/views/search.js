@@ -5,11 +5,12 @@ import * as api from '../api.js';
 import {FilterInput} from '../filters.js';
 import {ENGLISH_MODEL, MULTILINGUAL_MODEL, ModelOffer, localModelOf, useModel} from '../models.js';
 import {isSample, sampleQuestions} from '../sample.js';
+import {FUZZINESS, propertyOf} from '../typos.js';
 import {Card, Empty, Field, Loaded, Select, html, link, useEffect, useLoad, useState} from '../ui.js';
 import {Code} from './code.js';
 import {DatabaseSelect, useCollectionNames} from './collections.js';
 import {Explanation} from './explanation.js';
-import {Hits, findMatches, withoutMarkup} from './hits.js';
+import {BM25, Hits, findMatches, withoutMarkup} from './hits.js';
 import {VectorMap, plottableFields} from './map.js';
 
 // Not a valid name of a field.
@@ -30,6 +31,12 @@ function queryMembers(mode, query) {
   }
 }
 
+/** A keyword search tolerates typos, unless the collection says how many. */
+function typoMembers(collection, annsField) {
+  const isKeywords = collection.functions.some(each => each.type === BM25 && each.outputFieldNames[0] === annsField);
+  return isKeywords && propertyOf(collection, FUZZINESS) === undefined && {searchParams: {[FUZZINESS]: 'auto'}};
+}
+
 /** Scores are fused for the passages and the default models, which the weights suit, and ranks otherwise. */
 function fuse({fields, functions, indexes}, searches, {query, filter, limit}) {
   const weights = functions.flatMap(each => each.params ?? []).map(param => WEIGHTS.get(param.value)).find(Boolean);
@@ -46,7 +53,7 @@ function fuse({fields, functions, indexes}, searches, {query, filter, limit}) {
 function searchRequest(dbName, collection, annsFields, {mode, query, filter, limit, consistencyLevel}) {
   const target = {dbName, collectionName: collection.collectionName};
   const output = {limit: Number(limit), outputFields: api.scalarFields(collection), consistencyLevel};
-  const searches = annsFields.map(annsField => ({annsField, ...queryMembers(mode, query), filter}));
+  const searches = annsFields.map(annsField => ({annsField, ...queryMembers(mode, query), filter, ...(mode === 'text' && typoMembers(collection, annsField))}));
   return searches.length === 1
     ? {route: 'entities/search', request: {...target, ...searches[0], ...output}}
     : {route: 'entities/hybrid_search', request: {...target, ...fuse(collection, searches, {query, filter, limit}), ...output}};

@@ -6,6 +6,8 @@ import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Finds the top rows for a sparse query with block-max MaxScore, one window of rows at a time. See
@@ -14,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 /// In each window, the terms are sorted by their maximum score. The longest prefix whose maxima sum
 /// to less than the threshold is *non-essential*: a row with only those terms cannot be a hit. The
 /// postings of the essential terms are accumulated, and the non-essential terms are looked up for
-/// the remaining candidates only. Scores are bit-identical to those of a scan.
+/// the remaining candidates only. Scores are bit-identical to those of a scan. A group of
+/// [alternatives][SparseQueryBuilder] counts as one term.
 ///
 /// Not thread-safe: each search uses its own instance.
 final class MaxScoreSearcher {
@@ -49,9 +52,14 @@ final class MaxScoreSearcher {
   private int candidateCount;
 
   /// The query terms that occur in the segment, by ascending maximum score in the current window.
-  private final PostingsCursor[] terms;
+  private final ScoreCursor[] terms;
 
   private int termCount;
+
+  /// The cursors of single terms, including those within groups.
+  private final List<PostingsCursor> cursors = new ArrayList<>();
+
+  private final long reservedBytes;
 
   /// A lower bound on the score of the k-th hit.
   private double initialThreshold;
@@ -65,20 +73,43 @@ final class MaxScoreSearcher {
     sums = scratch.sums;
     candidates = scratch.candidates;
     candidateSums = scratch.candidateSums;
+    long reservedBefore = WorkScope.reservedBytes();
     WorkScope.reserve((long) CURSOR_BYTES * query.count);
-    terms = new PostingsCursor[query.count];
+    terms = new ScoreCursor[query.count];
     int[] ordinals = new int[query.count];
-    float[] weights = new float[query.count];
+    int[] positions = new int[query.count];
+    int found = 0;
     for (int i = 0; i < query.count; i++) {
-      ordinals[termCount] = postings.ordinalOf(query.terms[i]);
-      weights[termCount] = query.weights[i];
-      termCount += ordinals[termCount] >= 0 ? 1 : 0;
+      ordinals[found] = postings.ordinalOf(query.terms[i]);
+      positions[found] = i;
+      found += ordinals[found] >= 0 ? 1 : 0;
     }
-    postings.load(ordinals, termCount);
-    for (int t = 0; t < termCount; t++) {
-      terms[t] =
-          new PostingsCursor(postings, ordinals[t], rows.count(), weights[t], params.sparse());
+    postings.load(ordinals, found);
+    for (int from = 0, to = 1; from < found; from = to++) {
+      int group = query.groups[positions[from]];
+      while (group != 0 && to < found && query.groups[positions[to]] == group) {
+        to++;
+      }
+      int firstCursor = cursors.size();
+      List<AlternativesCursor.Term> rare = new ArrayList<>();
+      for (int t = from; t < to; t++) {
+        float weight = query.weights[positions[t]];
+        if (to - from > 1
+            && AlternativesCursor.isRare(postings.countOf(ordinals[t]), rows.count())) {
+          rare.add(new AlternativesCursor.Term(ordinals[t], weight));
+        } else {
+          cursors.add(
+              new PostingsCursor(postings, ordinals[t], rows.count(), weight, params.sparse()));
+        }
+      }
+      List<PostingsCursor> frequent = cursors.subList(firstCursor, cursors.size());
+      terms[termCount++] =
+          to - from == 1
+              ? cursors.getLast()
+              : new AlternativesCursor(
+                  frequent, rare, postings, rows.count(), params.sparse(), scratch);
     }
+    reservedBytes = WorkScope.reservedBytes() - reservedBefore;
   }
 
   /// Offers every competitive row that `filter` accepts. A null filter accepts all. Called once.
@@ -88,12 +119,16 @@ final class MaxScoreSearcher {
       double threshold = threshold(out) / ROUNDING_SLACK;
       int essential = partitionTerms(base, threshold);
       if (essential < termCount) {
-        addEssential(essential, base);
+        double excess = boundOf(termCount) - threshold;
+        addEssential(essential, base, excess);
         WorkScope.countScanned(candidateCount);
         collect(base, filter, threshold - boundOf(essential));
-        for (int i = essential - 1; i >= 0; i--) {
+        for (int i = essential - 1; i >= 0 && candidateCount > 0; i--) {
           cancellation.check();
-          addToCandidates(terms[i], threshold - boundOf(i));
+          double minScore = terms[i].windowMaxScore - excess;
+          candidateCount =
+              terms[i].addToCandidates(
+                  candidates, candidateSums, candidateCount, threshold - boundOf(i), minScore);
         }
         WorkScope.countRescored(candidateCount); // Their sums now include every term.
         for (int i = 0; i < candidateCount; i++) {
@@ -104,7 +139,7 @@ final class MaxScoreSearcher {
         }
       }
     }
-    WorkScope.release((long) CURSOR_BYTES * query.count);
+    WorkScope.release(reservedBytes);
   }
 
   /// Returns the score that a scan would compute, given a sum that was accumulated in another
@@ -122,9 +157,9 @@ final class MaxScoreSearcher {
   private double estimateThreshold(@Nullable RowSet filter, TopK out) {
     int sampleCount = SAMPLES_PER_HIT * out.k();
     PostingsCursor best = null;
-    for (int t = 0; t < termCount; t++) {
-      boolean isBetter = best == null || terms[t].maxScore > best.maxScore;
-      best = terms[t].count >= sampleCount && isBetter ? terms[t] : best;
+    for (PostingsCursor term : cursors) {
+      boolean isBetter = best == null || term.maxScore > best.maxScore;
+      best = term.count >= sampleCount && isBetter ? term : best;
     }
     if (best == null) {
       return 0;
@@ -133,17 +168,24 @@ final class MaxScoreSearcher {
       cancellation.check();
       int row = best.sampledRow(i, sampleCount);
       if (filter == null || filter.contains(row)) {
-        double sum = 0;
-        for (int t = 0; t < termCount; t++) {
-          sum += terms[t].score(row);
-        }
-        SparseRows.offer(row, SparseRows.toScore(sum), params, out);
+        SparseRows.offer(row, sampleScore(row), params, out);
       }
     }
     double worst = out.isFull() ? out.worstScore() / ROUNDING_SLACK : 0;
     // Discards the samples, which the search finds again. BM25 orders hits like IP.
     out.reset(out.k(), MetricType.IP);
     return worst;
+  }
+
+  private float sampleScore(int row) {
+    if (query.hasGroups()) {
+      return rows.score(row, query, params.sparse());
+    }
+    double sum = 0;
+    for (PostingsCursor term : cursors) {
+      sum += term.score(row);
+    }
+    return SparseRows.toScore(sum);
   }
 
   /// Returns the minimum competitive score.
@@ -159,7 +201,7 @@ final class MaxScoreSearcher {
   /// number of non-essential terms.
   private int partitionTerms(int base, double threshold) {
     for (int t = 0; t < termCount; t++) {
-      PostingsCursor term = terms[t];
+      ScoreCursor term = terms[t];
       cancellation.check();
       term.advanceToWindow(base, WINDOW);
       int position = t;
@@ -188,10 +230,12 @@ final class MaxScoreSearcher {
     return sum;
   }
 
-  private void addEssential(int first, int base) {
+  /// `excess` is how far a row may fall short of the window's maxima and remain competitive.
+  private void addEssential(int first, int base, double excess) {
     candidateCount = 0;
     for (int i = first; i < termCount; i++) {
-      candidateCount = terms[i].addTo(sums, candidates, candidateCount, base);
+      double minScore = terms[i].windowMaxScore - excess;
+      candidateCount = terms[i].addTo(sums, candidates, candidateCount, base, minScore);
     }
   }
 
@@ -206,36 +250,6 @@ final class MaxScoreSearcher {
       candidates[kept] = base + row;
       candidateSums[kept] = sum;
       kept += sum >= minSum && (filter == null || filter.contains(base + row)) ? 1 : 0;
-    }
-    candidateCount = kept;
-  }
-
-  /// Adds a term's score to each candidate and drops those that remain below `minSum`.
-  private void addToCandidates(PostingsCursor term, double minSum) {
-    if (term.hasBitmap()) {
-      pruneCandidates(term, minSum);
-    }
-    int kept = 0;
-    for (int i = 0; i < candidateCount; i++) {
-      int row = candidates[i];
-      double sum = candidateSums[i] + term.score(row);
-      candidates[kept] = row;
-      candidateSums[kept] = sum;
-      kept += sum >= minSum ? 1 : 0;
-    }
-    candidateCount = kept;
-  }
-
-  /// Uses the term's bitmap to drop candidates that cannot reach `minSum`.
-  private void pruneCandidates(PostingsCursor term, double minSum) {
-    double bound = term.windowMaxScore;
-    int kept = 0;
-    for (int i = 0; i < candidateCount; i++) {
-      int row = candidates[i];
-      double sum = candidateSums[i];
-      candidates[kept] = row;
-      candidateSums[kept] = sum;
-      kept += sum + bound * term.bitAt(row) >= minSum ? 1 : 0;
     }
     candidateCount = kept;
   }

@@ -9,15 +9,12 @@ import io.elanus.engine.index.vector.kernel.NativeMemory;
 /// first posting as int32, followed at offset 4 by its score bound.
 ///
 /// Not thread-safe.
-final class PostingsCursor {
+final class PostingsCursor extends ScoreCursor {
   /// The term's document frequency in the segment.
   final int count;
 
   /// An upper bound on the term's score in any row.
   final double maxScore;
-
-  /// An upper bound on the term's score in the current window.
-  double windowMaxScore;
 
   private final SparsePostings postings;
   private final SparseParams scoring;
@@ -66,7 +63,7 @@ final class PostingsCursor {
     return postings.rowAt(end - count + (int) ((long) count * i / samples));
   }
 
-  /// Advances to the rows `[base, base + window)` and updates `windowMaxScore`.
+  @Override
   void advanceToWindow(int base, int window) {
     int posting =
         blocks == 0
@@ -95,12 +92,8 @@ final class PostingsCursor {
     return max;
   }
 
-  /// Adds the term's scores to the window's accumulators.
-  ///
-  /// @param touched the window offsets with a non-zero sum, of which there are `count`; new ones
-  ///   are appended
-  /// @return the new number of touched offsets
-  int addTo(double[] sums, int[] touched, int count, int base) {
+  @Override
+  int addTo(double[] sums, int[] touched, int count, int base, double minScore) {
     int posting = nextPosting;
     int touchedCount = count;
     while (posting < end) {
@@ -119,13 +112,55 @@ final class PostingsCursor {
     return touchedCount;
   }
 
-  /// Returns whether [#bitAt] is available.
-  boolean hasBitmap() {
-    return bitmap != 0;
+  /// Returns whether a row of the current window may have the term with at least this score.
+  boolean mayReach(double minScore) {
+    return windowMaxScore > 0 && windowMaxScore >= minScore;
   }
 
-  /// Returns 1 if the row contains the term, otherwise 0.
-  long bitAt(int row) {
+  /// Offers the term's scores of at least `minScore` in the current window, which starts at `base`.
+  void offerTo(WindowMaxima maxima, int base, double minScore) {
+    for (; nextPosting < end; nextPosting++) {
+      int offset = postings.rowAt(nextPosting) - base;
+      if (offset >= maxima.scores.length) {
+        break;
+      }
+      double score = weight * postings.impact(nextPosting, scoring);
+      if (score >= minScore) {
+        maxima.offer(offset, score);
+      }
+    }
+  }
+
+  @Override
+  int addToCandidates(int[] candidates, double[] sums, int count, double minSum, double minScore) {
+    int remaining = bitmap == 0 ? count : prune(candidates, sums, count, minSum);
+    int kept = 0;
+    for (int i = 0; i < remaining; i++) {
+      int row = candidates[i];
+      double sum = sums[i] + score(row);
+      candidates[kept] = row;
+      sums[kept] = sum;
+      kept += sum >= minSum ? 1 : 0;
+    }
+    return kept;
+  }
+
+  /// Uses the bitmap to drop candidates that cannot reach `minSum`.
+  private int prune(int[] candidates, double[] sums, int count, double minSum) {
+    double bound = windowMaxScore;
+    int kept = 0;
+    for (int i = 0; i < count; i++) {
+      int row = candidates[i];
+      double sum = sums[i];
+      candidates[kept] = row;
+      sums[kept] = sum;
+      kept += sum + bound * bitAt(row) >= minSum ? 1 : 0;
+    }
+    return kept;
+  }
+
+  /// Returns 1 if the row contains the term, otherwise 0. Requires the bitmap.
+  private long bitAt(int row) {
     return word(row >> 6) >>> row & 1;
   }
 

@@ -139,7 +139,7 @@ public final class SparseIndex implements VectorIndex {
     long postingCount = 0;
     for (int i = 0; i < query.count; i++) {
       int ordinal = postings.ordinalOf(query.terms[i]);
-      postingCount += ordinal < 0 ? 0 : postings.start(ordinal + 1) - postings.start(ordinal);
+      postingCount += ordinal < 0 ? 0 : postings.countOf(ordinal);
     }
     return (long) filter.cardinality() * POSTINGS_PER_ROW_SCAN < postingCount;
   }

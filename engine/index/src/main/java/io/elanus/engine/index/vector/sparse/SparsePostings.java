@@ -138,6 +138,11 @@ final class SparsePostings {
     return NativeMemory.indexAt(starts + 4L * ordinal, postingCount() + 1);
   }
 
+  /// Returns the number of postings of a term.
+  int countOf(int ordinal) {
+    return start(ordinal + 1) - start(ordinal);
+  }
+
   int rowAt(int posting) {
     return NativeMemory.indexAt(rows + 4L * posting, rowCount);
   }

@@ -7,8 +7,8 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 
-/// The terms of one sparse query in ascending order, with an open-addressing table from terms to
-/// weights. Instances are reusable.
+/// The terms of one sparse query with an open-addressing table from terms to their positions. See
+/// [SparseQueryBuilder] for groups. Instances are reusable.
 ///
 /// Not thread-safe.
 final class SparseQuery {
@@ -18,8 +18,8 @@ final class SparseQuery {
   /// The multiplier of Fibonacci hashing: 2^32 divided by the golden ratio.
   private static final int GOLDEN_RATIO = 0x9E3779B9;
 
-  /// The heap size of a term, its weight and up to four table slots.
-  private static final long TERM_BYTES = 40;
+  /// The heap size of a term, its weight, its group and up to four table slots.
+  private static final long TERM_BYTES = 48;
 
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -28,9 +28,16 @@ final class SparseQuery {
 
   int[] terms = new int[64];
   float[] weights = new float[64];
+
+  /// The group of each term, counted from 1, or 0 for none. The terms of a group are adjacent.
+  int[] groups = new int[64];
+
+  /// Has an entry for each group and for 0, which is all zeros between the scorings of rows.
+  double[] groupScores = new double[1];
+
   int count;
   private int[] slotTerms = new int[0];
-  private float[] slotWeights = new float[0];
+  private int[] slotPositions = new int[0];
 
   /// Reduces a 32-bit hash to a slot by keeping its top bits.
   private int shift;
@@ -46,16 +53,34 @@ final class SparseQuery {
       WorkScope.reserve(TERM_BYTES * (entries - terms.length));
       terms = new int[entries];
       weights = new float[entries];
+      groups = new int[entries];
     }
+    int summands = 0;
+    int groupCount = 0;
     for (int i = 0; i < entries; i++) {
-      weights[i] = data.get(FLOAT, from + 8L * i + 4);
+      boolean startsGroup = data.get(INT, from + 8L * i) == SparseQueryBuilder.GROUP_START;
+      if (startsGroup || groupCount == 0) {
+        float weight = data.get(FLOAT, from + 8L * i + 4);
+        weights[summands++] = startsGroup ? -weight : weight;
+        groupCount += startsGroup ? 1 : 0;
+      }
     }
-    float min = threshold(entries, dropRatio);
+    if (groupScores.length != groupCount + 1) {
+      groupScores = new double[groupCount + 1];
+    }
+    float min = threshold(summands, dropRatio);
     count = 0;
+    int group = 0;
+    boolean isGroupKept = false;
     for (int i = 0; i < entries; i++) {
+      int term = data.get(INT, from + 8L * i);
       float weight = data.get(FLOAT, from + 8L * i + 4);
-      if (weight > 0 && weight >= min) {
-        terms[count] = data.get(INT, from + 8L * i);
+      if (term == SparseQueryBuilder.GROUP_START) {
+        group++;
+        isGroupKept = -weight >= min;
+      } else if (weight > 0 && (group == 0 ? weight >= min : isGroupKept)) {
+        terms[count] = term;
+        groups[count] = group;
         weights[count++] = weight;
       }
     }
@@ -76,7 +101,7 @@ final class SparseQuery {
     int size = Integer.highestOneBit(Math.max(4, count)) << 2;
     if (slotTerms.length != size) {
       slotTerms = new int[size];
-      slotWeights = new float[size];
+      slotPositions = new int[size];
       shift = Integer.numberOfLeadingZeros(size) + 1;
     }
     Arrays.fill(slotTerms, EMPTY);
@@ -86,20 +111,24 @@ final class SparseQuery {
         slot = (slot + 1) & (size - 1);
       }
       slotTerms[slot] = terms[i];
-      slotWeights[slot] = weights[i];
+      slotPositions[slot] = i;
     }
   }
 
-  /// Returns the weight of a term, or 0 if it is not in the query.
-  float weightOf(int term) {
+  boolean hasGroups() {
+    return groupScores.length > 1;
+  }
+
+  /// Returns the position of a term, or -1 if it is not in the query.
+  int positionOf(int term) {
     int slot = (term * GOLDEN_RATIO) >>> shift;
     while (slotTerms[slot] != EMPTY) {
       if (slotTerms[slot] == term) {
-        return slotWeights[slot];
+        return slotPositions[slot];
       }
       slot = (slot + 1) & (slotTerms.length - 1);
     }
-    return 0;
+    return -1;
   }
 
   long sizeBytes() {

@@ -93,10 +93,21 @@ public final class SparseRows {
     double sum = 0;
     long end = endAddress(row);
     for (long address = entriesAddress(row); address < end; address += ENTRY_BYTES) {
-      float weight = query.weightOf(NativeMemory.intAt(address));
-      if (weight > 0) {
-        sum += weight * scoring.impact(NativeMemory.floatAt(address + 4), length);
+      int term = query.positionOf(NativeMemory.intAt(address));
+      if (term >= 0) {
+        double score =
+            query.weights[term] * scoring.impact(NativeMemory.floatAt(address + 4), length);
+        int group = query.groups[term];
+        if (group == 0) {
+          sum += score;
+        } else {
+          query.groupScores[group] = Math.max(query.groupScores[group], score);
+        }
       }
+    }
+    for (int group = 1; group < query.groupScores.length; group++) {
+      sum += query.groupScores[group];
+      query.groupScores[group] = 0;
     }
     return toScore(sum);
   }

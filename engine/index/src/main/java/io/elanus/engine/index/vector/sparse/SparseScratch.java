@@ -1,6 +1,7 @@
 package io.elanus.engine.index.vector.sparse;
 
 import io.elanus.engine.index.vector.util.ScratchPool;
+import org.jspecify.annotations.Nullable;
 
 /// The reusable buffers of a sparse search. `sums` is all zeros between searches.
 ///
@@ -21,4 +22,14 @@ final class SparseScratch {
   final int[] candidates = new int[WINDOW + 1];
 
   final double[] candidateSums = new double[WINDOW];
+
+  private @Nullable WindowMaxima maxima;
+
+  /// Returns the buffer of the [AlternativesCursor]s, which is empty between their calls.
+  WindowMaxima maxima() {
+    if (maxima == null) {
+      maxima = new WindowMaxima();
+    }
+    return maxima;
+  }
 }

@@ -29,6 +29,7 @@ public final class TermStatistics {
   private final int[] terms;
 
   private final long[] docFreqs;
+  private final boolean needsTotals;
   private long docCount;
   private long sumTotalTermFreq;
 
@@ -38,16 +39,30 @@ public final class TermStatistics {
   /// Returns the distinct terms of a sparse column in ascending unsigned order.
   public static int[] termsOf(Column queries) {
     ByteBuffer entries = queries.data().asByteBuffer().order(ByteOrder.LITTLE_ENDIAN);
-    return IntStream.range(0, entries.remaining() / SparseRows.ENTRY_BYTES)
-        .map(i -> entries.getInt(SparseRows.ENTRY_BYTES * i) ^ Integer.MIN_VALUE)
-        .sorted()
-        .distinct()
-        .map(term -> term ^ Integer.MIN_VALUE)
+    return sorted(
+        IntStream.range(0, entries.remaining() / SparseRows.ENTRY_BYTES)
+            .map(i -> entries.getInt(SparseRows.ENTRY_BYTES * i)));
+  }
+
+  /// Returns the distinct `terms` in ascending unsigned order.
+  public static int[] sorted(IntStream terms) {
+    int[] all = terms.map(term -> term ^ Integer.MIN_VALUE).toArray();
+    Arrays.sort(all);
+    return IntStream.range(0, all.length)
+        .filter(i -> i == 0 || all[i] != all[i - 1])
+        .map(i -> all[i] ^ Integer.MIN_VALUE)
         .toArray();
   }
 
   /// Creates empty statistics for `terms`, which must be distinct and in ascending unsigned order.
   public TermStatistics(int[] terms) {
+    this(terms, /* needsTotals= */ true);
+  }
+
+  /// Without `needsTotals`, only the document frequencies are valid. They take less time under a
+  /// selective filter.
+  public TermStatistics(int[] terms, boolean needsTotals) {
+    this.needsTotals = needsTotals;
     this.terms = new int[terms.length];
     this.docFreqs = new long[terms.length];
     long mask = 0;
@@ -77,21 +92,25 @@ public final class TermStatistics {
     return sumTotalTermFreq == 0 ? 1 : (double) sumTotalTermFreq / docCount;
   }
 
+  /// Returns the document frequency of one of the terms.
+  public long docFreq(int term) {
+    return docFreqs[Arrays.binarySearch(terms, term ^ Integer.MIN_VALUE)];
+  }
+
+  /// Returns the IDF of one of the terms: `ln(1 + (docCount - docFreq + 0.5) / (docFreq + 0.5))`.
+  public double idf(int term) {
+    long docFreq = docFreq(term);
+    return Math.log1p((docCount - docFreq + 0.5) / (docFreq + 0.5));
+  }
+
   /// Returns a copy of `queries` with each term frequency multiplied by the term's IDF. The queries
   /// must contain only terms of these statistics.
-  ///
-  /// The IDF is `ln(1 + (docCount - docFreq + 0.5) / (docFreq + 0.5))`.
   public Column applyIdf(Column queries) {
-    double[] idf = new double[terms.length];
-    for (int i = 0; i < terms.length; i++) {
-      idf[i] = Math.log1p((docCount - docFreqs[i] + 0.5) / (docFreqs[i] + 0.5));
-    }
     ColumnBuilder out = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, queries.rows());
     for (int query = 0; query < queries.rows(); query++) {
       ByteBuffer row = ByteBuffer.wrap(queries.bytesAt(query)).order(ByteOrder.LITTLE_ENDIAN);
       for (int pos = 0; pos < row.capacity(); pos += SparseRows.ENTRY_BYTES) {
-        int position = Arrays.binarySearch(terms, row.getInt(pos) ^ Integer.MIN_VALUE);
-        row.putFloat(pos + 4, (float) (row.getFloat(pos + 4) * idf[position]));
+        row.putFloat(pos + 4, (float) (row.getFloat(pos + 4) * idf(row.getInt(pos))));
       }
       out.addBytes(row.array());
     }
@@ -145,8 +164,7 @@ public final class TermStatistics {
     long postingCount = 0;
     for (int i = 0; i < terms.length; i++) {
       ordinals[i] = postings.ordinalOf(terms[i] ^ Integer.MIN_VALUE);
-      int count =
-          ordinals[i] < 0 ? 0 : postings.start(ordinals[i] + 1) - postings.start(ordinals[i]);
+      int count = ordinals[i] < 0 ? 0 : postings.countOf(ordinals[i]);
       docFreqs[i] += count;
       postingCount += count;
     }
@@ -161,6 +179,9 @@ public final class TermStatistics {
     try {
       if (sparse.metric() == MetricType.BM25 && postingCount < invisibleEntries) {
         subtractPostings(postings, ordinals, visible);
+        if (!needsTotals) {
+          return;
+        }
         forEachInvisible(
             visible,
             row -> {

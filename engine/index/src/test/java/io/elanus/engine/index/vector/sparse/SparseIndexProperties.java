@@ -26,8 +26,11 @@ import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.Channels;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
@@ -111,6 +114,47 @@ class SparseIndexProperties {
       assertThat((double) out.scoreAt(i)).isCloseTo(best[i], within(1e-5 * best[i]));
       assertThat((double) out.scoreAt(i))
           .isCloseTo(score(terms, row, params.sparse()), within(1e-5 * best[i]));
+    }
+  }
+
+  @Test
+  void scoresTheBestOfAlternativesLikeAScan() {
+    Column rows =
+        SparseTestVectors.random(
+            /* seed= */ 1,
+            /* rows= */ 3 * SparseScratch.WINDOW - 5,
+            /* terms= */ 9000,
+            /* entries= */ 8,
+            /* integerValues= */ true);
+    VectorIndex index = build(rows, MetricType.BM25);
+    VectorIndex scan = SparseIndex.bruteForce(rows, MetricType.BM25);
+    SplittableRandom random = new SplittableRandom(1);
+    for (int round = 0; round < Scale.rounds(20, 60); round++) {
+      SparseQueryBuilder query = new SparseQueryBuilder(/* capacity= */ 1000);
+      Set<Integer> used = new HashSet<>();
+      for (int group = 0; group <= 1 + round % 3; group++) {
+        if (group > 0) {
+          query.startGroup(/* maxWeight= */ 1);
+        }
+        for (int i = group == 0 ? round % 2 : 1 << random.nextInt(9); i > 0; i--) {
+          int term = 7 * (int) (9000 * Math.pow(random.nextDouble(), 3));
+          if (used.add(term)) {
+            query.add(term, (float) Math.pow(random.nextDouble(), round % 5 * 4));
+          }
+        }
+      }
+      ColumnBuilder queries = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, 1);
+      queries.addBytes(query.build());
+      Column column = queries.build();
+      RowSet filter = TestVectors.randomSet(round, rows.rows(), round % 4 == 0 ? 0.5 : 1);
+      TopK expected = new TopK();
+      TopK actual = new TopK();
+      int k = round % 7 == 0 ? 500 : 10;
+      scan.search(column, 0, k, params(BM25), filter, expected);
+      index.search(column, 0, k, params(BM25), filter, actual);
+
+      assertThat(IntStream.range(0, actual.size()).mapToObj(actual::scoreAt).toList())
+          .isEqualTo(IntStream.range(0, expected.size()).mapToObj(expected::scoreAt).toList());
     }
   }
 
