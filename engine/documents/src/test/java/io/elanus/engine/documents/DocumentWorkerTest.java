@@ -467,6 +467,19 @@ final class DocumentWorkerTest {
         .containsExactly("\f", "\f", "@1@Birds", "@r@\t" + text + "\tKite", "Guessed");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "46525, 31, reserved-0x1F, 2027-05-18",
+    "46525, 58, , 2027-05-18",
+    "0.3125, 32, reserved-0x20, 07:30:00",
+    "46525, 58, General, 46525"
+  })
+  void theBuiltInDatesOfEastAsianWorkbooksAreNoNumbers(
+      String number, int formatId, @Nullable String format, String text) {
+    assertThat(new CellText().of(number, formatId, format, /* countsFrom1904= */ false))
+        .isEqualTo(text);
+  }
+
   @Test
   void anOdsFileHasTheTrueValuesOfItsVisibleSheets() throws Exception {
     String sheets =
