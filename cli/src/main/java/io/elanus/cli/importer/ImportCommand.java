@@ -95,7 +95,7 @@ public final class ImportCommand implements Command {
       --type COLUMN=TYPE     Overrides an inferred type, such as zip=VarChar. Can be repeated. Naming
                              the type of an existing field lets it round, and take 007 for 7.
       --metric NAME          COSINE (default), L2 or IP.
-      --encoding NAME        The encoding of text files that are not UTF-8, such as windows-1252.
+      --encoding NAME        The encoding of all text files, such as windows-1252 (default: UTF-8).
       --delimiter CHARACTER  The separator in CSV files, or tab (default: detected).
       --header yes|no        Whether the first row of CSV files names the columns (default: detected).
       --skip-lines N         The number of title or comment lines at the top of CSV files (default: detected).

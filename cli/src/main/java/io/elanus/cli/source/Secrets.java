@@ -50,7 +50,7 @@ final class Secrets {
           """);
 
   /// A secret in the YAML of a server or its Helm chart, but not a reference such as `${KEY}`.
-  /// Other files use the plain names for labels, which have no digits.
+  /// Other files use the plain names for labels, which have no digits, and OpenAPI for lists.
   private static final Pattern SECRET_SETTING =
       Pattern.compile(
           """
@@ -58,7 +58,7 @@ final class Secrets {
           ( ( api_?key | (default)?RootPassword | clusterSecret | secretAccessKey | s3SecretKey
             | (sasl|tlsKey)Password ) ["']? :\\ ++ ["']?+
           | (secret|password) ["']? :\\ ++ ["']?+ (?=\\S{0,64}\\d) )
-          (?! YOUR_ | (null|true|false)\\b ) [^\\s"'$<\\#…{]
+          (?! YOUR_ | (null|true|false)\\b ) [^\\s"'$<\\#…{\\[]
           """);
 
   /// The keys of AWS and of OpenAI. Those in the manuals of AWS end with `EXAMPLE`.

@@ -98,6 +98,7 @@ class SecretsTest {
                 "apikey: ${KEY}",
                 "password: Passwort",
                 "existingSecret: s3",
+                "security:\n  - api_key: []",
                 "AKIAIOSFODNN7EXAMPLE"))
         .noneMatch(text -> Secrets.containsCredential(yaml, text));
   }
