@@ -85,8 +85,16 @@ public final class AccessLog {
       case "time_now", "time_end" -> TIME.format(Instant.ofEpochMilli(endMs));
       case "time_cost" -> String.format(Locale.ROOT, "%.3fms", entry.durationNanos() / 1e6);
       case "database_name" -> orUnknown(entry.fields().apply("db_name"));
-      case "collection_name",
-          "output_fields",
+      case "collection_name" ->
+          orUnknown(firstNonEmpty(entry, "collection_name", "collection_names"));
+      case "target" -> entry.fields().apply(AccessLogEntry.TARGET);
+      case "principal" -> {
+        String named = entry.fields().apply(AccessLogEntry.PRINCIPAL);
+        yield orUnknown(named.isEmpty() ? entry.client().user() : named);
+      }
+      case "skip_rls" ->
+          Boolean.toString(entry.fields().apply(AccessLogEntry.SKIP_POLICIES).equals("true"));
+      case "output_fields",
           "consistency_level",
           "nq",
           "search_params",

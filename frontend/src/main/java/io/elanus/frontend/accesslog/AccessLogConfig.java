@@ -42,12 +42,13 @@ public record AccessLogConfig(Output output, Formats formats) {
   public record Formats(
       @Key(
               value = "proxy.accessLog.formatters.base.format",
-              defaultValue = BASE,
+              defaultValue = BASE + COLLECTION + " [target: $target]" + PRINCIPAL,
               doc = "Default line format, with $placeholders.")
           String base,
       @Key(
               value = "proxy.accessLog.formatters.query.format",
-              defaultValue = BASE + TARGET + " [expr: $method_expr] [params: $query_params]",
+              defaultValue =
+                  BASE + TARGET + " [expr: $method_expr] [params: $query_params]" + PRINCIPAL,
               doc = "Line format for the query methods.")
           String query,
       @Key(
@@ -60,7 +61,10 @@ public record AccessLogConfig(Output output, Formats formats) {
       @Key(
               value = "proxy.accessLog.formatters.search.format",
               defaultValue =
-                  BASE + TARGET + " [expr: $method_expr] [nq: $nq] [params: $search_params]",
+                  BASE
+                      + TARGET
+                      + " [expr: $method_expr] [nq: $nq] [params: $search_params]"
+                      + PRINCIPAL,
               doc = "Line format for the search methods.")
           String search,
       @Key(
@@ -75,7 +79,9 @@ public record AccessLogConfig(Output output, Formats formats) {
         "[$time_now] [ACCESS] <$user_name: $user_addr> $method_name [status: $method_status]"
             + " [code: $error_code] [sdk: $sdk_version] [msg: $error_msg] [traceID: $trace_id]"
             + " [timeCost: $time_cost]";
-    private static final String TARGET =
-        " [database: $database_name] [collection: $collection_name] [partitions: $partition_name]";
+    private static final String COLLECTION =
+        " [database: $database_name] [collection: $collection_name]";
+    private static final String TARGET = COLLECTION + " [partitions: $partition_name]";
+    private static final String PRINCIPAL = " [principal: $principal] [skipRls: $skip_rls]";
   }
 }

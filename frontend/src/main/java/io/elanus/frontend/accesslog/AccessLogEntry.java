@@ -16,6 +16,12 @@ public record AccessLogEntry(
     long startedMs,
     long durationNanos,
     Function<String, String> fields) {
+  /// The field with the other objects that a request names, such as users, roles and privileges, as
+  /// `key=value` pairs with the keys of its protocol.
+  public static final String TARGET = "target";
+
+  public static final String PRINCIPAL = "rls_principal";
+  public static final String SKIP_POLICIES = "skip_rls";
 
   /// The origin of a request. Unknown values are empty.
   ///

@@ -55,6 +55,7 @@ class AccessLogTest {
         .isEqualTo(
             "[1970/01/01 00:00:01.002 +00:00] [ACCESS] <ann: tcp-10.0.0.1:5> Insert"
                 + " [status: Failed] [code: 1100] [sdk: Unknown] [msg: bad\\nfilter] [traceID: r1]"
-                + " [timeCost: 2.500ms]");
+                + " [timeCost: 2.500ms] [database: Unknown] [collection: Unknown] [target: ]"
+                + " [principal: ann] [skipRls: false]");
   }
 }

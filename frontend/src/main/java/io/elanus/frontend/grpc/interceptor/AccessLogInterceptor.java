@@ -2,11 +2,14 @@ package io.elanus.frontend.grpc.interceptor;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorText;
 import io.elanus.base.time.Clock;
 import io.elanus.frontend.accesslog.AccessLog;
 import io.elanus.frontend.accesslog.AccessLogEntry;
 import io.elanus.frontend.grpc.convert.BulkRequest;
+import io.elanus.frontend.grpc.convert.PrincipalFields;
+import io.elanus.wire.access.PrincipalClaim;
 import io.elanus.wire.proto.common.KeyValuePair;
 import io.elanus.wire.proto.milvus.HybridSearchRequest;
 import io.elanus.wire.status.WireStatus;
@@ -19,8 +22,11 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Writes an access log entry for every completed or cancelled call. Must run after
@@ -31,6 +37,14 @@ import org.jspecify.annotations.Nullable;
 public final class AccessLogInterceptor implements ServerInterceptor {
   private static final Metadata.Key<String> USER_AGENT =
       Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER);
+
+  /// The fields that name an object or the kind of a change. None of them holds a secret.
+  private static final Pattern NAMING_FIELD =
+      Pattern.compile(
+          "(?i)(?!(db_name|collection_names?)$)(.*names?|.*resource_group|alias|type|(collection|job)_?id)");
+
+  private static final String ENTITY = "Entity";
+  private static final int MAX_TARGETS = 100;
 
   private final AccessLog log;
   private final Clock clock;
@@ -157,11 +171,63 @@ public final class AccessLogInterceptor implements ServerInterceptor {
     if (!(request instanceof Message message)) {
       return "";
     }
+    return switch (name) {
+      case AccessLogEntry.TARGET -> targetsOf(message).collect(Collectors.joining(" "));
+      case AccessLogEntry.PRINCIPAL -> claimOf(message).principal();
+      case AccessLogEntry.SKIP_POLICIES -> Boolean.toString(claimOf(message).skipsPolicies());
+      default -> declaredValue(message, name);
+    };
+  }
+
+  private static PrincipalClaim claimOf(Message request) {
+    try {
+      return PrincipalFields.read(request);
+    } catch (DbException _) {
+      return PrincipalClaim.NONE; // The outcome of the call says why it is invalid.
+    }
+  }
+
+  /// Returns the names in a request, and in its messages such as `RoleEntity`, as `key=value`.
+  private static Stream<String> targetsOf(Message message) {
+    String type = message.getDescriptorForType().getName();
+    return message.getDescriptorForType().getFields().stream()
+        .flatMap(field -> {
+          if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
+            return field.getMessageType().getName().endsWith(ENTITY)
+                ? valuesOf(message, field).flatMap(entity -> targetsOf((Message) entity))
+                : Stream.empty();
+          }
+          boolean isInEntity = type.endsWith(ENTITY);
+          String name = field.getName();
+          if (!NAMING_FIELD.matcher(name).matches() && !(isInEntity && name.equals("db_name"))) {
+            return Stream.empty();
+          }
+          String key =
+              isInEntity && name.equals("name")
+                  ? type.replace(ENTITY, "").toLowerCase(Locale.ROOT)
+                  : name;
+          return valuesOf(message, field)
+              .map(value -> key + "=" + ErrorText.abbreviate(value.toString()));
+        })
+        .limit(MAX_TARGETS);
+  }
+
+  /// Leaves out absent values, except those of an enum, whose default has a meaning.
+  private static Stream<?> valuesOf(Message message, FieldDescriptor field) {
+    if (field.isRepeated()) {
+      return ((List<?>) message.getField(field)).stream().limit(MAX_TARGETS);
+    }
+    return message.hasField(field) || field.getJavaType() == FieldDescriptor.JavaType.ENUM
+        ? Stream.of(message.getField(field))
+        : Stream.empty();
+  }
+
+  private static String declaredValue(Message message, String name) {
     FieldDescriptor field = message.getDescriptorForType().findFieldByName(name);
     if (field != null) {
       return format(message.getField(field));
     }
-    return message instanceof HybridSearchRequest hybrid
+    return message instanceof HybridSearchRequest hybrid && !name.equals("collection_names")
         ? hybrid.getRequestsList().stream()
             .map(search -> ErrorText.abbreviate(fieldValue(search, name)))
             .collect(Collectors.joining(", "))
