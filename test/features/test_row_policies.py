@@ -194,9 +194,8 @@ class Model:
             sent = {"id": key, "level": rng.randrange(3)}
             row = self.rows[key] | sent
         action = "insert" if kind == "insert" else "upsert"
-        with self.expect(
-            kind, self.allows(action, "check_expr", row, principal) and (key not in self.rows or key in self.visible("upsert", principal))
-        ):
+        may_replace = key in self.visible("upsert", principal) and self.allows("upsert", "check_expr", row, principal)
+        with self.expect(kind, self.allows(action, "check_expr", row, principal) and (key not in self.rows or may_replace)):
             getattr(client, action)(self.name, [sent], rls_principal=principal, **({"partial_update": True} if kind == "partial" else {}))
             self.rows[key] = row
 

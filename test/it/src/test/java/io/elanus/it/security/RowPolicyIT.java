@@ -24,6 +24,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -38,6 +39,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Walks through the operation table with a user who has every privilege but those on row policies.
 /// `test_row_policies.py` compares the rows that requests touch with a model.
@@ -46,6 +49,8 @@ import org.junit.jupiter.api.io.TempDir;
 class RowPolicyIT {
   private static final String ROOT = "root:root-secret";
   private static final String APP = "app:app-secret";
+  private static final String OWN = "tenant == $current_principal";
+  private static final String SUCCESS = "\"code\":0";
   private static final String ROW = "'data':[{'id':1,'vector':[1,0],'tenant':'app'}]";
 
   /// The operations that apply the policies, with the route and the body of a request.
@@ -113,10 +118,12 @@ class RowPolicyIT {
   private final HttpClient http = HttpClient.newHttpClient();
   private Elanus db;
   private Path directory;
+  private Path files;
 
   @BeforeAll
-  void start(@TempDir Path data) throws Exception {
+  void start(@TempDir Path data, @TempDir Path imports) throws Exception {
     directory = data;
+    files = imports;
     db = open();
     ok(ROOT, "users/create", "'userName':'app','password':'app-secret'");
     ok(ROOT, "roles/create", "'roleName':'app'");
@@ -144,7 +151,9 @@ class RowPolicyIT {
             "common.security.authorizationEnabled",
             "true",
             "common.security.defaultRootPassword",
-            "root-secret"));
+            "root-secret",
+            "elanus.import.folder",
+            files.toString()));
   }
 
   @AfterAll
@@ -186,6 +195,46 @@ class RowPolicyIT {
         collection
             + "'policyName':'p','actions':['query'],'usingExpr':\"tenant == $current_principal_tags['t']\"");
     ok(ROOT, "principals/set_tags", collection + "'principalName':'app','tags':{'t':'ann'}");
+  }
+
+  /// Creates a permissive policy. `actions` is a list without its brackets.
+  private void allow(String name, String policy, String actions, String using, String check)
+      throws Exception {
+    ok(
+        ROOT,
+        "row_policies/create",
+        "'collectionName':'%s','policyName':'%s','actions':[%s],'usingExpr':'%s','checkExpr':'%s'"
+            .formatted(name, policy, actions, using, check));
+  }
+
+  /// Returns the response to a request of the principal `ann`.
+  private String asAnn(String route, String name, String members) throws Exception {
+    return post(APP, route, "'collectionName':'" + name + "','rlsPrincipal':'ann'," + members)
+        .toString();
+  }
+
+  private static String row(int id, String tenant) {
+    return "'data':[{'id':%d,'vector':[1,0],'tenant':'%s'}]".formatted(id, tenant);
+  }
+
+  private String tenantOf(String name, int id) throws Exception {
+    return ok(
+        ROOT,
+        "entities/query",
+        "'collectionName':'%s','skipRls':true,'consistencyLevel':'Strong','filter':'id == %d'"
+            .formatted(name, id));
+  }
+
+  private static String jobOf(String response) {
+    JsonObject data = JsonParser.parseString(response).getAsJsonObject();
+    return "'jobId':'" + data.get("jobId").getAsString() + "'";
+  }
+
+  private void awaitJob(String route, String job, String state) throws Exception {
+    for (String status = ""; !status.contains(state); status = ok(ROOT, route, job)) {
+      assertThat(status).doesNotContain("Failed");
+      new CompletableFuture<Void>().completeOnTimeout(null, 20, TimeUnit.MILLISECONDS).join();
+    }
   }
 
   private JsonObject post(String token, String route, String members) throws Exception {
@@ -348,22 +397,157 @@ class RowPolicyIT {
     create("source", "false");
     ok(ROOT, "jobs/snapshot/create", "'collectionName':'source','snapshotName':'s'");
     protect("source");
+
+    assertThatThrownBy(() -> restore("source", APP)).hasMessageContaining("PrivilegeSkipRLS");
+    String job = "'jobId':'" + restore("source", ROOT).getJobId() + "'";
+    awaitJob("jobs/snapshot/describe", job, "Completed");
+
+    assertSeesOnlyAnn("source_copy", ",'rlsPrincipal':'app'");
+  }
+
+  @Test
+  void theExportOfAnEarlierSnapshotHasTheCurrentPolicies() throws Exception {
+    create("exported", "false");
+    String snapshot = "'collectionName':'exported','snapshotName':'s'";
+    ok(ROOT, "jobs/snapshot/create", snapshot);
+    protect("exported");
+
+    ok(ROOT, "jobs/snapshot/export", snapshot + ",'targetS3Path':'earlier'");
+    String restore = "'targetCollectionName':'external','snapshotMetadataURI':'earlier'";
+    String job = jobOf(ok(ROOT, "jobs/snapshot/restore_external", restore));
+    awaitJob("jobs/snapshot/describe", job, "Completed");
+
+    ok(
+        ROOT,
+        "principals/set_tags",
+        "'collectionName':'external','principalName':'app','tags':{'t':'ann'}");
+    assertSeesOnlyAnn("external", ",'rlsPrincipal':'app'");
+  }
+
+  @Test
+  void aSnapshotWithoutTheFieldOfAPolicyIsNotCopied() throws Exception {
+    create("grown", "true");
+    String snapshot = "'collectionName':'grown','snapshotName':'s'";
+    ok(ROOT, "jobs/snapshot/create", snapshot);
+    ok(
+        ROOT,
+        "collections/fields/add",
+        "'collectionName':'grown','schema':{'fieldName':'level','dataType':'Int64','nullable':true}");
+    allow("grown", "p", "'query'", "level == 1", "");
+
+    String refusal = "needs the field level in the snapshot s";
+    assertThat(restore("grown", ROOT).getStatus().getReason()).contains(refusal);
+    assertThat(post(ROOT, "jobs/snapshot/export", snapshot + ",'targetS3Path':'grown'").toString())
+        .contains(refusal);
+  }
+
+  @Test
+  void writesWithKeysAreRefusedUntilTheRowsOfAnImportCanBeChecked() throws Exception {
+    create("importing", "true");
+    allow("importing", "p", "'insert','upsert','delete'", OWN, OWN);
+    Files.writeString(
+        files.resolve("bob.jsonl"), "{\"id\":1,\"vector\":[1,0],\"tenant\":\"bob\"}\n");
+    String options = "'options':{'skip_rls':'true','auto_commit':'false'}";
+    String job =
+        jobOf(
+            ok(
+                ROOT,
+                "jobs/import/create",
+                "'collectionName':'importing','files':[['bob.jsonl']]," + options));
+
+    for (String route : List.of("entities/upsert", "entities/insert")) {
+      assertThat(asAnn(route, "importing", row(1, "ann"))).contains("unfinished import job");
+    }
+    assertThat(asAnn("entities/delete", "importing", "'filter':'id == 8'"))
+        .contains("unfinished import job");
+
+    awaitJob("jobs/import/describe", job, "Uncommitted");
+    ok(ROOT, "jobs/import/commit", job);
+    awaitJob("jobs/import/describe", job, "Completed");
+    assertThat(asAnn("entities/upsert", "importing", row(1, "ann"))).contains("belongs to a row");
+    assertThat(asAnn("entities/upsert", "importing", row(2, "ann"))).contains(SUCCESS);
+    assertThat(tenantOf("importing", 1)).contains("bob");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"replace, " + OWN, "replace, true", "allow, true"})
+  void anInsertOverAKeyMustPassTheCheckOfAnUpsert(String onConflict, String using)
+      throws Exception {
+    String name = "over_" + onConflict + using.length();
+    create(name, "true");
+    ok(
+        ROOT,
+        "collections/alter_properties",
+        "'collectionName':'%s','properties':{'elanus.insert.onConflict':'%s'}"
+            .formatted(name, onConflict));
+    allow(name, "add", "'insert'", "", "true");
+    allow(name, "change", "'upsert'", using, OWN);
+
+    assertThat(asAnn("entities/insert", name, row(8, "bob")))
+        .contains("key 8 exists", "check_expr");
+    assertThat(tenantOf(name, 8)).contains("ann").doesNotContain("bob");
+    assertThat(asAnn("entities/insert", name, row(8, "ann"))).contains(SUCCESS);
+    assertThat(asAnn("entities/insert", name, row(1, "bob"))).contains(SUCCESS);
+  }
+
+  @Test
+  void anUpdateByFilterSelectsOnlyRowsThatMayBeQueried() throws Exception {
+    create("blind", "true");
+    allow("blind", "change", "'upsert'", "true", "true");
+    String update = "'filter':'id > 0','data':{'note':true}";
+    assertThat(asAnn("entities/update", "blind", update)).contains("no policy applies to query");
+
+    allow("blind", "read", "'query'", OWN, "");
+
+    assertThat(asAnn("entities/update", "blind", update)).contains("\"updateCount\":1");
+    assertThat(tenantOf("blind", 8)).contains("true");
+    assertThat(tenantOf("blind", 9)).contains("bob").doesNotContain("true");
+  }
+
+  @Test
+  void eitherThePoliciesOrTheFilterSatisfyPartitionKeyIsolation() throws Exception {
+    ok(
+        ROOT,
+        "collections/create",
+        """
+        'collectionName':'isolated','consistencyLevel':'Strong','params':{'partitionsNum':2,'partitionKeyIsolation':true},
+        'indexParams':[{'fieldName':'vector','metricType':'L2'}],'schema':{'fields':[
+          {'fieldName':'id','dataType':'Int64','isPrimary':true},
+          {'fieldName':'vector','dataType':'FloatVector','elementTypeParams':{'dim':2}},
+          {'fieldName':'tenant','dataType':'VarChar','isPartitionKey':true,'elementTypeParams':{'max_length':9}}]}
+        """);
+    String collection = "'collectionName':'isolated',";
+    ok(ROOT, "entities/insert", collection + row(8, "ann"));
+    ok(ROOT, "entities/insert", collection + row(9, "bob"));
+    ok(ROOT, "collections/alter_properties", collection + "'properties':{'rls.enabled':'true'}");
+    String search = "'data':[[1,0]],'outputFields':['tenant'],'filter':\"%s\"";
+
+    allow("isolated", "own", "'search'", OWN, "");
+    assertThat(asAnn("entities/search", "isolated", search.formatted("tenant in ['ann', 'bob']")))
+        .contains(SUCCESS, "ann")
+        .doesNotContain("bob");
+
+    allow("isolated", "shared", "'search'", "id == 9", "");
+    assertThat(asAnn("entities/search", "isolated", search.formatted("tenant == 'bob'")))
+        .contains(SUCCESS, "bob")
+        .doesNotContain("ann");
+    assertThat(asAnn("entities/search", "isolated", search.formatted("id > 0")))
+        .contains("partition key not found");
+  }
+
+  /// Restores the snapshot `s` of `name` as `name_copy`.
+  private RestoreSnapshotResponse restore(String name, String token) {
     ManagedChannel channel =
         ManagedChannelBuilder.forTarget(URI.create(db.uri()).getAuthority()).usePlaintext().build();
     try {
-      assertThatThrownBy(() -> restore(channel, APP)).hasMessageContaining("PrivilegeSkipRLS");
-      String job = "'jobId':'" + restore(channel, ROOT).getJobId() + "'";
-      while (!ok(ROOT, "jobs/snapshot/describe", job).contains("Completed")) {
-        new CompletableFuture<Void>().completeOnTimeout(null, 20, TimeUnit.MILLISECONDS).join();
-      }
+      return restore(channel, name, token);
     } finally {
       channel.shutdownNow();
     }
-
-    assertSeesOnlyAnn("copy", ",'rlsPrincipal':'app'");
   }
 
-  private static RestoreSnapshotResponse restore(ManagedChannel channel, String token) {
+  private static RestoreSnapshotResponse restore(
+      ManagedChannel channel, String name, String token) {
     Metadata headers = new Metadata();
     headers.put(
         Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
@@ -375,9 +559,9 @@ class RowPolicyIT {
             .build(),
         CallOptions.DEFAULT,
         RestoreSnapshotRequest.newBuilder()
-            .setCollectionName("source")
+            .setCollectionName(name)
             .setName("s")
-            .setTargetCollectionName("copy")
+            .setTargetCollectionName(name + "_copy")
             .build());
   }
 }

@@ -52,6 +52,10 @@ public record SnapshotMeta(
     return new SnapshotMeta(newId, name, description, collection, indexes, contents, pins);
   }
 
+  public SnapshotMeta withCollection(CollectionMeta newCollection) {
+    return new SnapshotMeta(id, name, description, newCollection, indexes, contents, pins);
+  }
+
   public SnapshotMeta withPins(List<Pin> newPins) {
     return new SnapshotMeta(id, name, description, collection, indexes, contents, newPins);
   }

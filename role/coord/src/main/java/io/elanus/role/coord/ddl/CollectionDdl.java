@@ -128,12 +128,9 @@ final class CollectionDdl {
       throw DbException.withExactMessage(
           ErrorCode.UNEXPECTED, "create duplicate collection, collection: " + name);
     }
-    // Like grants, the policies are not rolled back, or an old snapshot would open the rows.
     CollectionMeta current = exported ? null : catalog.collection(snapshot.collection().id());
     CollectionMeta before =
-        current == null
-            ? snapshot.collection()
-            : RowSecurity.inherit(current, snapshot.collection());
+        current == null ? snapshot.collection() : RowPolicyDdl.definitionOfCopy(snapshot, current);
     checkLimits(database, before.shards(), before.partitions().size());
     before.schema().fields().forEach(field -> field.files().forEach(files::requireForRestore));
     List<String> partitions = before.partitions().stream().map(PartitionMeta::name).toList();

@@ -10,6 +10,8 @@ import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PrincipalTags;
 import io.elanus.wire.meta.RowPolicy;
+import io.elanus.wire.meta.RowSecurity;
+import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.DdlRequest;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -64,14 +66,27 @@ record RowPolicyDdl(Catalog catalog, ClusterVersionStore version) {
     return change(meta, policies);
   }
 
+  /// Returns the definition for a copy of `snapshot`. Like grants, the policies of its `current`
+  /// collection are not rolled back, or an old snapshot would open the rows. Throws
+  /// PARAMETER_INVALID if they read a field that the snapshot lacks.
+  static CollectionMeta definitionOfCopy(SnapshotMeta snapshot, CollectionMeta current) {
+    CollectionMeta copy = RowSecurity.inherit(current, snapshot.collection());
+    checkFields(copy.policies(), copy.schema(), "the snapshot " + snapshot.name());
+    return copy;
+  }
+
   /// Throws PARAMETER_INVALID if `schema` lacks a field that one of the `policies` reads.
   static void checkFields(List<RowPolicy> policies, CollectionSchema schema) {
+    checkFields(policies, schema, schema.name());
+  }
+
+  private static void checkFields(List<RowPolicy> policies, CollectionSchema schema, String owner) {
     for (RowPolicy policy : policies) {
       for (String field : policy.fields()) {
         if (schema.field(field) == null) {
           throw DbException.invalid(
               "row policy %s needs the field %s in %s; update or drop the policy first"
-                  .formatted(policy.name(), field, schema.name()));
+                  .formatted(policy.name(), field, owner));
         }
       }
     }

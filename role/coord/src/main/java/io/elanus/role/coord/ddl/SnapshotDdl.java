@@ -310,13 +310,17 @@ final class SnapshotDdl {
     CollectionMeta collection = require(request.collectionId());
     SnapshotMeta snapshot = require(catalog, collection, request.name());
     SnapshotDirectory directory = SnapshotDirectory.of(objects, request.directory());
+    SnapshotMeta copy =
+        snapshot
+            .withCollection(RowPolicyDdl.definitionOfCopy(snapshot, collection))
+            .withPins(List.of());
     exporting.merge(snapshot.id(), 1, Integer::sum);
     // One at a time, so that the second finds out if the first has another collection.
     CompletableFuture<Void> turn = new CompletableFuture<>();
     return Objects.requireNonNullElseGet(lastExports.put(directory.uri(), turn), Futures::done)
         .thenApplyAsync(
             _ -> {
-              directory.write(verifier, snapshot.withPins(List.of()));
+              directory.write(verifier, copy);
               return new SnapshotExported(directory.uri());
             },
             blocking)

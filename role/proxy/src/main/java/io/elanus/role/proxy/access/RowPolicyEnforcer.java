@@ -15,6 +15,7 @@ import io.elanus.wire.meta.RowPolicy;
 import io.elanus.wire.meta.RowSecurity;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
@@ -31,7 +32,7 @@ public final class RowPolicyEnforcer {
   private final CatalogService catalog;
   private final SharedCache cache;
 
-  private record Key(Object version, String principal, RowPolicy.Action action)
+  private record Key(Object version, String principal, List<RowPolicy.Action> actions)
       implements SharedCache.Key<RowRules> {}
 
   public RowPolicyEnforcer(
@@ -45,11 +46,12 @@ public final class RowPolicyEnforcer {
     this.cache = cache;
   }
 
-  /// Returns `collection` as the caller may see it in a request of the kind `action`. Fails with
-  /// PRIVILEGE_NOT_PERMITTED if the request has no principal or no policy applies to it, and with a
-  /// [io.elanus.role.proxy.api.PermissionDenied] if it may not skip the policies.
+  /// Returns `collection` as the caller may see it in a request that needs all `actions`, of which
+  /// only the first may write. Fails with PRIVILEGE_NOT_PERMITTED if the request has no principal
+  /// or an action has no policy, and with a [io.elanus.role.proxy.api.PermissionDenied] if it may
+  /// not skip the policies.
   public CompletableFuture<CachedCollection> scope(
-      CallContext context, CachedCollection collection, RowPolicy.Action action) {
+      CallContext context, CachedCollection collection, List<RowPolicy.Action> actions) {
     if (!collection.needsScope()) {
       return CompletableFuture.completedFuture(collection);
     }
@@ -63,7 +65,7 @@ public final class RowPolicyEnforcer {
     }
     String principal = principalOf(caller, security);
     caller.account().markRestricted();
-    Key key = new Key(collection.version(), principal, action);
+    Key key = new Key(collection.version(), principal, actions);
     RowRules rules = cache.get(key);
     return rules == null
         ? load(context, collection, key)
@@ -105,10 +107,12 @@ public final class RowPolicyEnforcer {
   private CompletableFuture<CachedCollection> load(
       CallContext context, CachedCollection collection, Key key) {
     CollectionMeta meta = collection.meta();
-    if (meta.policies().stream().noneMatch(policy -> policy.actions().contains(key.action))) {
-      throw RowScope.denial("no policy applies to " + key.action.wireName());
+    for (RowPolicy.Action action : key.actions) {
+      if (meta.policies().stream().noneMatch(policy -> policy.actions().contains(action))) {
+        throw RowScope.denial("no policy applies to " + action.wireName());
+      }
     }
-    var template = new RowRules.Template(meta, key.action);
+    var template = new RowRules.Template(meta, key.actions);
     if (!template.readsTags()) {
       return CompletableFuture.completedFuture(
           remember(collection, key, template.bind(key.principal, Map.of())));
@@ -126,7 +130,7 @@ public final class RowPolicyEnforcer {
                             ? CompletableFuture.completedFuture(
                                 remember(
                                     collection, key, template.bind(key.principal, found.tags())))
-                            : scope(context, current, key.action)),
+                            : scope(context, current, key.actions)),
             LoopThread::offload);
   }
 
@@ -137,7 +141,8 @@ public final class RowPolicyEnforcer {
         rules,
         2L * key.principal.length()
             + FilterSizeEstimator.ofCached(rules.using().text(), rules.using().expr(), schema)
-            + FilterSizeEstimator.ofCached("", rules.check(), schema));
+            + FilterSizeEstimator.ofCached("", rules.check(), schema)
+            + FilterSizeEstimator.ofCached("", rules.overwriteCheck(), schema));
     return collection.scopedTo(new RowScope(rules));
   }
 }

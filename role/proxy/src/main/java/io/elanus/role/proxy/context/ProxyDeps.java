@@ -20,6 +20,7 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.status.WireStatus;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -89,12 +90,12 @@ public record ProxyDeps(
     });
   }
 
-  /// Like [#resolveCollection], for a request of the kind `action` that reads or writes rows. The
-  /// result is limited to those that the row policies allow.
+  /// Like [#resolveCollection], for a request that reads or writes rows. The result is limited to
+  /// those that the row policies allow for all `actions`, of which only the first may write.
   public CompletableFuture<CachedCollection> resolveRows(
-      CallContext context, String database, String name, RowPolicy.Action action) {
+      CallContext context, String database, String name, RowPolicy.Action... actions) {
     return resolveCollection(context, database, name)
-        .thenCompose(collection -> policies.scope(context, collection, action));
+        .thenCompose(collection -> policies.scope(context, collection, List.of(actions)));
   }
 
   private CompletableFuture<CachedCollection> resolve(

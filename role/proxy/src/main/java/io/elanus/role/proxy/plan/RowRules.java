@@ -9,6 +9,7 @@ import io.elanus.wire.meta.RowPolicy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// What the policies of a collection allow one principal in one kind of request.
@@ -17,43 +18,75 @@ import java.util.stream.Stream;
 ///
 /// @param using matches the stored rows that the request may read, replace or delete
 /// @param check matches the rows that it may write
-public record RowRules(FilterPlan using, Expr check) {
+/// @param overwriteCheck must also match a written row whose key exists
+public record RowRules(FilterPlan using, Expr check, Expr overwriteCheck) {
   /// One condition of one policy.
   private record Part(RowPolicy.Type type, PolicyCondition condition) {}
 
   /// The policies that apply to one kind of request, before a principal is known.
   public static final class Template {
-    private final List<Part> using = new ArrayList<>();
-    private final List<Part> check = new ArrayList<>();
+    /// The conditions of each action.
+    private final List<List<Part>> using;
 
-    /// Parses the policies for `action`. An insert can replace rows, for which it needs the same
-    /// permission as an upsert.
-    public Template(CollectionMeta collection, RowPolicy.Action action) {
-      RowPolicy.Action onStored = action.usesStoredRows() ? action : RowPolicy.Action.UPSERT;
-      for (RowPolicy policy : collection.policies()) {
-        if (policy.actions().contains(onStored)) {
-          using.add(
-              new Part(policy.type(), PolicyCondition.parse(policy.using(), collection.schema())));
-        }
-        if (action.writesRows() && policy.actions().contains(action)) {
-          check.add(
-              new Part(policy.type(), PolicyCondition.parse(policy.check(), collection.schema())));
-        }
-      }
+    private final List<Part> check;
+    private final List<Part> overwriteCheck;
+
+    /// Parses the policies for a request of the first of `actions`, whose stored rows the others
+    /// must allow too. An insert can replace rows, for which it needs the same permission as an
+    /// upsert.
+    public Template(CollectionMeta collection, List<RowPolicy.Action> actions) {
+      RowPolicy.Action action = actions.getFirst();
+      using =
+          actions.stream()
+              .map(each -> parse(collection, onStored(each), RowPolicy::using))
+              .toList();
+      check = action.writesRows() ? parse(collection, action, RowPolicy::check) : List.of();
+      overwriteCheck =
+          action.usesStoredRows() ? check : parse(collection, onStored(action), RowPolicy::check);
+    }
+
+    private static RowPolicy.Action onStored(RowPolicy.Action action) {
+      return action.usesStoredRows() ? action : RowPolicy.Action.UPSERT;
+    }
+
+    private static List<Part> parse(
+        CollectionMeta collection, RowPolicy.Action action, Function<RowPolicy, String> condition) {
+      return collection.policies().stream()
+          .filter(policy -> policy.actions().contains(action))
+          .map(policy ->
+              new Part(
+                  policy.type(),
+                  PolicyCondition.parse(condition.apply(policy), collection.schema())))
+          .toList();
     }
 
     /// Returns whether [#bind] needs the tags of the principal.
     public boolean readsTags() {
-      return Stream.concat(using.stream(), check.stream())
+      return Stream.concat(using.stream(), Stream.of(check, overwriteCheck))
+          .flatMap(List::stream)
           .anyMatch(part -> part.condition.readsTags());
     }
 
     /// Returns the rules of a principal, whose `tags` are JSON text.
     public RowRules bind(String principal, Map<String, String> tags) {
-      Expr stored = combine(using, principal, tags);
+      Expr stored =
+          join(
+              using.stream().flatMap(parts -> conjuncts(combine(parts, principal, tags))).toList(),
+              /* isAnd= */ true);
+      Expr written = combine(check, principal, tags);
+      Expr overwriting = combine(overwriteCheck, principal, tags);
+      // It adds nothing if every written row passes it, or if no stored row may be replaced.
+      boolean isRedundant = overwriting.equals(written) || stored.equals(Expr.FALSE);
       return new RowRules(
-          new FilterPlan(stored, FilterFormatter.of(stored)), combine(check, principal, tags));
+          new FilterPlan(stored, FilterFormatter.of(stored)),
+          written,
+          isRedundant ? Expr.TRUE : overwriting);
     }
+  }
+
+  /// Returns the operands of an `and`, or else `condition` itself.
+  static Stream<Expr> conjuncts(Expr condition) {
+    return condition instanceof Expr.And(var operands) ? operands.stream() : Stream.of(condition);
   }
 
   private static Expr combine(List<Part> parts, String principal, Map<String, String> tags) {
@@ -100,11 +133,7 @@ public record RowRules(FilterPlan using, Expr check) {
 
   /// Keeps the operands of `filter` last and in one list, where an `element_filter` must be.
   private Expr and(Expr filter) {
-    return new Expr.And(
-        Stream.of(using.expr(), filter)
-            .flatMap(each ->
-                each instanceof Expr.And(var operands) ? operands.stream() : Stream.of(each))
-            .toList());
+    return new Expr.And(Stream.of(using.expr(), filter).flatMap(RowRules::conjuncts).toList());
   }
 
   /// Returns the filter for the stored rows that are not allowed.

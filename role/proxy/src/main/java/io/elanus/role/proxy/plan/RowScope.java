@@ -7,6 +7,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.expr.eval.FilterCompiler;
 import io.elanus.engine.expr.source.ColumnSource;
+import io.elanus.engine.expr.tree.CompareOp;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.ExprAnalysis;
 import io.elanus.engine.expr.tree.KeyFilter;
@@ -20,7 +21,8 @@ import java.util.concurrent.ConcurrentHashMap;
 /// Thread-safe.
 public final class RowScope {
   /// The scope of a request to which no policy applies.
-  public static final RowScope ALL = new RowScope(new RowRules(FilterPlan.ALL, Expr.TRUE));
+  public static final RowScope ALL =
+      new RowScope(new RowRules(FilterPlan.ALL, Expr.TRUE, Expr.TRUE));
 
   private final RowRules rules;
 
@@ -34,6 +36,21 @@ public final class RowScope {
   /// Returns whether some stored rows may be outside the scope.
   public boolean hidesRows() {
     return !rules.allowsAllStored();
+  }
+
+  /// Returns whether a write must look for the stored rows of its keys.
+  public boolean guardsKeys() {
+    return hidesRows() || !ExprAnalysis.isAlwaysTrue(rules.overwriteCheck());
+  }
+
+  /// Returns whether all rows in the scope have the same value of `field`.
+  public boolean hasOneValueOf(FieldSchema field) {
+    return RowRules.conjuncts(rules.using().expr())
+        .anyMatch(each ->
+            each.equals(Expr.FALSE)
+                || (each instanceof Expr.Compare test
+                    && test.op() == CompareOp.EQ
+                    && test.field().id().equals(field.id())));
   }
 
   /// Limits the filter of a client to the scope, so that the plan can prune with the policies.
@@ -64,15 +81,25 @@ public final class RowScope {
   /// Throws PRIVILEGE_NOT_PERMITTED unless the request may write all `rows`, which have their
   /// defaults.
   public void checkWritable(ColumnBatch rows) {
-    if (ExprAnalysis.isAlwaysTrue(rules.check())) {
-      return;
-    }
-    long[] allowed = FilterCompiler.compile(rules.check()).evaluate(ColumnSource.of(rows));
-    int denied = rows.rows() - BitSet.valueOf(allowed).cardinality();
+    int denied = failing(rules.check(), rows).cardinality();
     if (denied > 0) {
       throw denial(
           "the check_expr of the policies rejects %d of %d rows".formatted(denied, rows.rows()));
     }
+  }
+
+  /// Returns the offsets of the `rows` that the request may write only under a new key.
+  public int[] needingNewKeys(ColumnBatch rows) {
+    return failing(rules.overwriteCheck(), rows).stream().toArray();
+  }
+
+  private static BitSet failing(Expr check, ColumnBatch rows) {
+    if (ExprAnalysis.isAlwaysTrue(check)) {
+      return new BitSet();
+    }
+    BitSet failing = BitSet.valueOf(FilterCompiler.compile(check).evaluate(ColumnSource.of(rows)));
+    failing.flip(0, rows.rows());
+    return failing;
   }
 
   /// Returns the error for a request that the policies do not allow.

@@ -1,10 +1,12 @@
 package io.elanus.role.proxy.read;
 
+import io.elanus.base.schema.FieldSchema;
 import io.elanus.role.proxy.api.TemplateArgument;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.plan.FilterPlan;
 import io.elanus.role.proxy.plan.FilterPlanCache;
 import io.elanus.role.proxy.plan.RowScope;
+import io.elanus.role.proxy.plan.TenantIsolation;
 import java.util.Map;
 
 /// Parses the filters of one request. Every filter of a client goes through this class, so that the
@@ -31,6 +33,16 @@ public final class RequestFilters {
   /// See [FilterPlanCache#forQuery].
   public FilterPlan forRead(String filter) {
     return scope.restrict(plans.forQuery(filter, templates));
+  }
+
+  /// Like [#forRead], but throws PARAMETER_INVALID unless either the row policies or `filter`
+  /// select [one value][TenantIsolation] of the partition `key`.
+  public FilterPlan forOneTenant(String filter, FieldSchema key) {
+    FilterPlan plan = plans.forQuery(filter, templates);
+    if (!scope.hasOneValueOf(key)) {
+      TenantIsolation.check(plan.expr(), key);
+    }
+    return scope.restrict(plan);
   }
 
   /// See [FilterPlanCache#forUpdate].

@@ -22,7 +22,6 @@ import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyConfig;
 import io.elanus.role.proxy.plan.FilterPlan;
 import io.elanus.role.proxy.plan.OutputPlan;
-import io.elanus.role.proxy.plan.TenantIsolation;
 import io.elanus.role.proxy.read.AsOf;
 import io.elanus.role.proxy.read.ReadScopes;
 import io.elanus.role.proxy.read.RequestFilters;
@@ -104,9 +103,8 @@ public final class SearchPlanner {
       checkEmbeddingListSearch(params, iterating, grouping);
     }
     RequestFilters filters = new RequestFilters(collection, params, request.target().templates());
-    FilterPlan filter = filters.forRead(request.target().filter());
+    FilterPlan filter = filterOf(collection, filters, request.target().filter());
     checkElementFilter(filter, elementLevel ? collection.schema().structOf(field) : null);
-    checkIsolation(collection, filter);
     partitions = ReadScopes.prunePartitions(collection, filter, partitions);
     Column queries = queries(collection, request, field);
     long declared = request.queries().declaredCount();
@@ -373,11 +371,11 @@ public final class SearchPlanner {
     return field;
   }
 
-  private static void checkIsolation(CachedCollection collection, FilterPlan filter) {
+  private static FilterPlan filterOf(
+      CachedCollection collection, RequestFilters filters, String filter) {
     FieldSchema key = collection.partitionKey();
-    if (key == null || !collection.isEnabled(PropertyKeys.PARTITION_KEY_ISOLATION)) {
-      return;
-    }
-    TenantIsolation.check(filter.expr(), key);
+    return key != null && collection.isEnabled(PropertyKeys.PARTITION_KEY_ISOLATION)
+        ? filters.forOneTenant(filter, key)
+        : filters.forRead(filter);
   }
 }

@@ -89,7 +89,7 @@ final class FilteredWrite {
     this.deps = deps;
     this.shardReader = shardReader;
 
-    this.readModifyWrite = new ReadModifyWrite(deps.retry(), shardReader, write);
+    this.readModifyWrite = new ReadModifyWrite(deps, shardReader, write);
   }
 
   /// Runs the write and records the number of changed keys in the progress of the write. Its one

@@ -101,7 +101,7 @@ public final class InsertTask {
     return steps
         .completeRows(write.context(), collection, rows)
         .thenCompose(batch ->
-            collection.scope().hidesRows()
+            collection.scope().guardsKeys()
                 ? appendChecked(write, collection, partition, batch)
                 : append(write, collection, partition, batch));
   }
@@ -135,11 +135,11 @@ public final class InsertTask {
       return generated.thenCompose(
           _ -> insertUnique(write, collection, partition, rows, mayReplace));
     }
-    boolean mayHitHiddenRows = collection.scope().hidesRows() && !generate;
+    boolean mayHitGuardedRows = collection.scope().guardsKeys() && !generate;
     return generated
         .thenCompose(_ -> steps.completeRows(write.context(), collection, rows))
         .thenCompose(batch ->
-            mayHitHiddenRows
+            mayHitGuardedRows
                 ? appendChecked(write, collection, partition, batch)
                 : append(write, collection, partition, batch));
   }
@@ -155,7 +155,7 @@ public final class InsertTask {
       throw DbException.invalid(
           "duplicate primary keys are not allowed in the same batch under row policies");
     }
-    return new ReadModifyWrite(deps.retry(), shardReader, write)
+    return new ReadModifyWrite(deps, shardReader, write)
         .append(
             collection,
             RowRouter.inserts(collection, partition, batch),

@@ -181,13 +181,13 @@ final class KeyedRows {
       return steps
           .completeRows(write.context(), collection, take(write.context(), kept))
           .thenCompose(batch ->
-              new ReadModifyWrite(deps.retry(), shardReader, write)
+              new ReadModifyWrite(deps, shardReader, write)
                   .append(
                       collection,
                       RowRouter.upserts(collection, partition, keys.take(kept), batch, Map.of()),
                       new WriteProgress.Outcome(0, plan.repeats)));
     }
-    return new ReadModifyWrite(deps.retry(), shardReader, write)
+    return new ReadModifyWrite(deps, shardReader, write)
         .run(
             collection,
             RowRouter.shardsOf(collection, keys),

@@ -7,9 +7,11 @@ import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
+import io.elanus.engine.expr.tree.KeyFilter;
 import io.elanus.role.proxy.cache.CachedCollection;
-import io.elanus.role.proxy.context.RequestRetrier;
+import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.plan.RowScope;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.wire.message.Message;
@@ -62,12 +64,12 @@ final class ReadModifyWrite {
 
   private record Prepared(Function<VChannel, Part> parts, HybridTs readTs) {}
 
-  private final RequestRetrier retry;
+  private final ProxyDeps deps;
   private final ShardReader shardReader;
   private final WalWriter.Write write;
 
-  ReadModifyWrite(RequestRetrier retry, ShardReader shardReader, WalWriter.Write write) {
-    this.retry = retry;
+  ReadModifyWrite(ProxyDeps deps, ShardReader shardReader, WalWriter.Write write) {
+    this.deps = deps;
     this.shardReader = shardReader;
     this.write = write;
   }
@@ -78,7 +80,7 @@ final class ReadModifyWrite {
       CachedCollection collection,
       Map<VChannel, List<Message>> messages,
       WriteProgress.Outcome outcome) {
-    return collection.scope().hidesRows()
+    return collection.scope().guardsKeys()
         ? run(
             collection,
             messages.keySet(),
@@ -104,11 +106,11 @@ final class ReadModifyWrite {
       Set<VChannel> shards,
       Step step,
       int attempt) {
-    long startNanos = retry.clock().nanoTime();
-    return retry
+    long startNanos = deps.retry().clock().nanoTime();
+    return deps.retry()
         .onStaleSnapshot(() -> prepare(context, collection, shards, step))
         .thenCompose(prepared -> {
-          long tookMs = Duration.ofNanos(retry.clock().nanoTime() - startNanos).toMillis();
+          long tookMs = Duration.ofNanos(deps.retry().clock().nanoTime() - startNanos).toMillis();
           Precondition unchanged =
               new Precondition(
                   prepared.readTs(),
@@ -144,54 +146,100 @@ final class ReadModifyWrite {
         .freshGuarantee(context, collection)
         .thenCompose(guarantee ->
             step.prepare(context, shards, guarantee)
-                .thenCompose(parts ->
-                    checkNoneHidden(context, collection, shards, guarantee, parts)
-                        .thenApply(_ -> parts))
+                .thenCompose(
+                    parts -> checkKeys(context, collection, shards, parts).thenApply(_ -> parts))
                 .thenApply(
                     parts -> new Prepared(parts, Objects.requireNonNull(guarantee.readTs()))));
   }
 
-  /// Fails if a key that `parts` write has a row that the policies hide. A write affects all rows
-  /// of its key, and the precondition of the append keeps such a row from appearing after this
-  /// check.
-  private CompletableFuture<Void> checkNoneHidden(
+  /// Fails if a key that `parts` write has a row that the policies protect from this write. A write
+  /// affects all rows of its key, and the precondition of the append keeps another write from
+  /// adding such a row after this check.
+  private CompletableFuture<Void> checkKeys(
       CallContext context,
       CachedCollection collection,
       Set<VChannel> shards,
-      ReadRequest.Guarantee guarantee,
       Function<VChannel, Part> parts) {
-    RowScope scope = collection.scope();
-    if (!scope.hidesRows()) {
+    if (!collection.scope().guardsKeys()) {
       return Futures.done();
     }
-    return Futures.allOf(
-        shards.stream().toList(),
-        shard -> {
-          PrimaryKeys keys = keysOf(collection, parts.apply(shard).messages());
-          if (keys.size() == 0) {
-            return Futures.done();
-          }
-          String filter = scope.hiddenRowsOf(collection.primaryKey(), keys);
-          return shardReader
-              .findKeys(
-                  context, collection.scopedTo(RowScope.ALL), Set.of(shard), guarantee, filter)
-              .thenAccept(hidden -> {
-                if (hidden.keys().size() > 0) {
-                  throw RowScope.denial(
-                      "the primary key %s belongs to a row that this principal may not change"
-                          .formatted(ErrorText.abbreviate(hidden.keys().keyAt(0).toString(), 256)));
-                }
-              });
-        });
+    // A write also removes the rows of an unfinished job, which no read finds. A new timestamp
+    // covers the jobs that have finished since the one of the attempt.
+    return deps.retry()
+        .onRoutingError(context, () -> deps.requireNoJobs(context, collection))
+        .thenCompose(_ -> shardReader.freshGuarantee(context, collection))
+        .thenCompose(now ->
+            Futures.allOf(
+                shards.stream().toList(),
+                shard ->
+                    new KeyCheck(context, collection, shard, now)
+                        .run(parts.apply(shard).messages())));
   }
 
-  private static PrimaryKeys keysOf(CachedCollection collection, List<Message> messages) {
+  /// Compares the messages for one shard with its stored rows.
+  private final class KeyCheck {
+    private final CallContext context;
+    private final CachedCollection collection;
+    private final VChannel shard;
+    private final ReadRequest.Guarantee guarantee;
+
+    KeyCheck(
+        CallContext context,
+        CachedCollection collection,
+        VChannel shard,
+        ReadRequest.Guarantee guarantee) {
+      this.context = context;
+      this.collection = collection;
+      this.shard = shard;
+      this.guarantee = guarantee;
+    }
+
+    CompletableFuture<Void> run(List<Message> messages) {
+      RowScope scope = collection.scope();
+      FieldSchema key = collection.primaryKey();
+      List<PrimaryKeys> written = new ArrayList<>();
+      List<PrimaryKeys> mustBeNew = new ArrayList<>();
+      for (Message message : messages) {
+        if (message instanceof Message.Insert insert) {
+          PrimaryKeys keys = WriteSteps.keysOf(collection, insert.rows());
+          written.add(keys);
+          mustBeNew.add(keys.take(scope.needingNewKeys(insert.rows())));
+        } else {
+          written.add(((Message.Delete) message).keys());
+        }
+      }
+      return requireNoRow(
+              scope.hidesRows() ? written : List.of(),
+              keys -> scope.hiddenRowsOf(key, keys),
+              "belongs to a row that this principal may not change")
+          .thenCompose(_ ->
+              requireNoRow(
+                  mustBeNew,
+                  keys -> KeyFilter.expression(key, keys),
+                  "exists, and the check_expr of the policies for upsert rejects its new row"));
+    }
+
+    private CompletableFuture<Void> requireNoRow(
+        List<PrimaryKeys> batches, Function<PrimaryKeys, String> filterOf, String problem) {
+      PrimaryKeys keys = union(collection, batches);
+      if (keys.size() == 0) {
+        return Futures.done();
+      }
+      CachedCollection allRows = collection.scopedTo(RowScope.ALL);
+      return shardReader
+          .findKeys(context, allRows, Set.of(shard), guarantee, filterOf.apply(keys))
+          .thenAccept(found -> {
+            if (found.keys().size() > 0) {
+              String key = ErrorText.abbreviate(found.keys().keyAt(0).toString(), 256);
+              throw RowScope.denial("the primary key " + key + " " + problem);
+            }
+          });
+    }
+  }
+
+  private static PrimaryKeys union(CachedCollection collection, List<PrimaryKeys> batches) {
     Stream<Object> keys =
-        messages.stream()
-            .map(message ->
-                message instanceof Message.Insert insert
-                    ? WriteSteps.keysOf(collection, insert.rows())
-                    : ((Message.Delete) message).keys())
+        batches.stream()
             .flatMap(each -> IntStream.range(0, each.size()).mapToObj(each::keyAt))
             .distinct();
     return collection.primaryKey().type() == DataType.INT64

@@ -69,8 +69,7 @@ public final class WriteSteps {
     return write.execute(
         error -> isStale(error) && (schemaTimestamp == 0 || write.isPartlyApplied()),
         () ->
-            deps.resolveRows(
-                    write.context(), request.database(), request.collection(), actionOf(request))
+            resolveRows(write.context(), request)
                 .thenCompose(collection ->
                     withKey(
                         write,
@@ -79,12 +78,18 @@ public final class WriteSteps {
                         () -> attempt(write, request, schemaTimestamp, collection, work))));
   }
 
-  private static RowPolicy.Action actionOf(WriteRequest request) {
-    return switch (request) {
-      case WriteRequest.Insert _ -> RowPolicy.Action.INSERT;
-      case WriteRequest.Upsert _, WriteRequest.Update _ -> RowPolicy.Action.UPSERT;
-      case WriteRequest.Delete _ -> RowPolicy.Action.DELETE;
-    };
+  private CompletableFuture<CachedCollection> resolveRows(
+      CallContext context, WriteRequest request) {
+    RowPolicy.Action[] actions =
+        switch (request) {
+          case WriteRequest.Insert _ -> new RowPolicy.Action[] {RowPolicy.Action.INSERT};
+          case WriteRequest.Upsert _ -> new RowPolicy.Action[] {RowPolicy.Action.UPSERT};
+          case WriteRequest.Delete _ -> new RowPolicy.Action[] {RowPolicy.Action.DELETE};
+          // The count of an update tells which rows match its filter, as a query does.
+          case WriteRequest.Update _ ->
+              new RowPolicy.Action[] {RowPolicy.Action.UPSERT, RowPolicy.Action.QUERY};
+        };
+    return deps.resolveRows(context, request.database(), request.collection(), actions);
   }
 
   /// Runs `work` under the request's idempotency key, if it has one.
