@@ -1,5 +1,6 @@
 package io.elanus.dist;
 
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -193,6 +194,22 @@ class ModuleGraphTest {
           .beFreeOfCycles()
           .allowEmptyShould(true)
           .check(classesOf(module.getKey()));
+    }
+  }
+
+  /// ICU is not in the core wheel or in elanus-embedded. The analyzers check for it before they use
+  /// these classes.
+  @Test
+  void onlyOptionalAnalyzersUseIcu() {
+    for (String module : MODULES.keySet()) {
+      noClasses()
+          .that()
+          .haveNameNotMatching(".*\\.(IcuTokenizer|PinyinFilter)(\\$.*)?")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("com.ibm.icu..")
+          .allowEmptyShould(true)
+          .check(classesOf(module));
     }
   }
 

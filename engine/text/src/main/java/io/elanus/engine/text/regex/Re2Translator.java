@@ -3,8 +3,8 @@ package io.elanus.engine.text.regex;
 import static java.util.stream.Collectors.joining;
 
 import com.google.re2j.PatternSyntaxException;
-import com.ibm.icu.text.UnicodeSet;
 import io.elanus.engine.text.token.CharClasses;
+import java.util.BitSet;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -136,7 +136,7 @@ final class Re2Translator {
       groups++;
       return group(depth, outerFoldsCase) + 2 * BRANCH;
     }
-    UnicodeSet members = accept("[") ? bracketed(start) : escapedClass();
+    BitSet members = accept("[") ? bracketed(start) : escapedClass();
     if (members != null) {
       replace(start, UnicodeClasses.expressionOf(members));
       return 1;
@@ -175,28 +175,28 @@ final class Re2Translator {
   }
 
   private String anyCaseOf(int character) {
-    return UnicodeClasses.expressionOf(fold(new UnicodeSet(character, character)));
+    return UnicodeClasses.expressionOf(fold(UnicodeClasses.range(character, character)));
   }
 
   /// Consumes the rest of the class that begins at `start`.
-  private UnicodeSet bracketed(int start) {
+  private BitSet bracketed(int start) {
     boolean isNegated = accept("^");
-    UnicodeSet members = new UnicodeSet();
+    BitSet members = new BitSet();
     do { // A leading bracket is a literal.
       if (position == text.length()) {
         throw new PatternSyntaxException("missing closing ]", text.substring(start));
       }
-      UnicodeSet named =
+      BitSet named =
           accept(POSIX_CLASS)
               ? named(
                   UnicodeClasses.ascii("[:" + matcher.group(2) + ":]"), !matcher.group(1).isEmpty())
               : escapedClass();
-      members.addAll(named == null ? range() : named);
+      members.or(named == null ? range() : named);
     } while (!accept("]"));
-    return isNegated ? members.complement() : members;
+    return isNegated ? UnicodeClasses.complement(members) : members;
   }
 
-  private UnicodeSet range() {
+  private BitSet range() {
     int start = position;
     int low = character();
     boolean isRange =
@@ -206,11 +206,11 @@ final class Re2Translator {
       throw new PatternSyntaxException(
           UnicodeClasses.INVALID_RANGE, text.substring(start, position));
     }
-    return fold(new UnicodeSet(low, high));
+    return fold(UnicodeClasses.range(low, high));
   }
 
   /// Consumes a class such as `\d` or `\p{Greek}`, if there is one.
-  private @Nullable UnicodeSet escapedClass() {
+  private @Nullable BitSet escapedClass() {
     if (accept(PERL_CLASS)) {
       String name = matcher.group().toLowerCase(Locale.ROOT);
       return named(UnicodeClasses.ascii(name), !name.equals(matcher.group()));
@@ -225,18 +225,18 @@ final class Re2Translator {
   }
 
   /// As in RE2, a negated class also excludes the other cases of its members.
-  private UnicodeSet named(UnicodeSet members, boolean isNegated) {
-    return isNegated ? fold(members).complement() : fold(members);
+  private BitSet named(BitSet members, boolean isNegated) {
+    return isNegated ? UnicodeClasses.complement(fold(members)) : fold(members);
   }
 
   /// Adds the other cases of the members if the flags ask for it.
-  private UnicodeSet fold(UnicodeSet members) {
+  private BitSet fold(BitSet members) {
     if (!foldsCase) {
       return members;
     }
     // Two ints for each character that may be added. This also bounds the time.
-    charge(Math.min(8L * members.size(), UNICODE_CLASS_BYTES));
-    return members.closeOver(UnicodeSet.SIMPLE_CASE_INSENSITIVE);
+    charge(Math.min(8L * members.cardinality(), UNICODE_CLASS_BYTES));
+    return UnicodeClasses.addCases(members);
   }
 
   /// Consumes a possibly escaped character.
