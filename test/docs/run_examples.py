@@ -4,7 +4,7 @@
 Requires pymilvus 3, markdown-it-py, curl, openssl, the stores of `elanus cluster` and the ports 19530, 19531, 9091 and 9092.
 DocumentationIT runs the Java examples.
 
-Each page runs from top to bottom in an empty directory, against a new server with default settings.
+Each page runs from top to bottom in a directory that has only `bin/elanus` and `examples`, against a new server with default settings.
 
 - Python blocks share their variables. A shell block fails if a command fails or prints a REST error.
 - A `text` block that directly follows an example is its expected output.
@@ -107,6 +107,7 @@ def run_page(page):
         os.chdir(directory)
         Path("bin").mkdir()
         Path("bin/elanus").symlink_to(ELANUS)
+        Path("examples").symlink_to(ROOT / "examples")
         try:
             for block, directive, expected in code_blocks(page):
                 try:
