@@ -17,9 +17,5 @@
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-storage</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-log</artifactId></dependency>
-    <dependency><groupId>org.brotli</groupId><artifactId>dec</artifactId></dependency>
-    <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId></dependency>
-    <dependency><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId></dependency>
-    <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId></dependency>
   </dependencies>
 </project>
