@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.StoreIdentity;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.loop.Threads;
@@ -46,13 +47,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Interrupts and disturbs the conversion of the golden data directories, on copies in memory.
 /// [OldDataDirectoryIT] checks what a server then reads.
 @Tag("full")
 class ConversionIT {
-  private static final Set<String> WRITES = Set.of("put", "delete", "deleteListed", "txn", "write");
+  private static final Set<String> WRITES =
+      Set.of("put", "delete", "deleteAll", "deleteListed", "txn", "write");
 
   @AutoClose
   private final Threads threads =
@@ -119,6 +122,12 @@ class ConversionIT {
 
     void start(boolean isCoordinator, Consumer<Object> beforeWrite) {
       new ClusterConversion(conversion(beforeWrite), threads).run(isCoordinator, Duration.ZERO);
+    }
+
+    void killIfCommitted(Object write) {
+      if (state() != Conversion.State.OLD) {
+        throw new Killed();
+      }
     }
 
     Conversion.State state() {
@@ -244,7 +253,7 @@ class ConversionIT {
     Map<String, Object> old = cluster.contents();
     Consumer<Object> startOldProcess =
         key -> {
-          if (key.equals(Conversion.PLAN)) {
+          if (key instanceof String name && name.endsWith("/plan")) {
             cluster.meta.txn(Txn.put("session/id-allocation", new byte[0])).join();
           }
         };
@@ -269,6 +278,70 @@ class ConversionIT {
     CompletableFuture<Void> other = CompletableFuture.runAsync(start, threads.blocking("other"));
     start.run();
     other.join();
+
+    assertThat(cluster.contents()).isEqualTo(reference.contents());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true,true", "true,false", "false,true", "false,false"})
+  void coordinatorThatLostTheLockLeavesTheWorkOfItsSuccessorAlone(
+      boolean writeFails, boolean successorIsKilled) throws IOException {
+    load("1");
+    Deployment reference = new Deployment();
+    int[] writes = {0};
+    reference.start(true, _ -> writes[0] += reference.state() == Conversion.State.OLD ? 1 : 0);
+    Map<String, Object> converted = reference.contents();
+    assertThat(converted.keySet()).noneMatch(key -> key.contains("conversion"));
+
+    // The first write takes the lock, and the last two are the plan and the commit.
+    for (int survived : List.of(1, writes[0] / 2, writes[0] - 2, writes[0] - 1)) {
+      Deployment cluster = new Deployment();
+      int[] left = {survived};
+      Consumer<Object> overtake =
+          _ -> {
+            if (left[0]-- != 0) {
+              return;
+            }
+            KeyValue lock = cluster.meta.get("store/conversion-lock").join().orElseThrow();
+            cluster.meta.revokeLease(lock.lease()).join();
+            if (successorIsKilled) {
+              assertThatThrownBy(() -> cluster.start(true, cluster::killIfCommitted))
+                  .isInstanceOf(Killed.class);
+            } else {
+              cluster.start(true, _ -> {});
+            }
+            if (writeFails) {
+              throw DbException.withExactMessage(ErrorCode.IO_FAILED, "timed out");
+            }
+          };
+      try {
+        cluster.start(true, overtake);
+      } catch (DbException e) {
+        assertThat(e).hasMessageNotContaining("unchanged");
+      }
+
+      assertThat(cluster.state())
+          .isEqualTo(successorIsKilled ? Conversion.State.APPLYING : Conversion.State.CURRENT);
+      cluster.start(true, _ -> {});
+      assertThat(cluster.contents()).as("overtaken after %d writes", survived).isEqualTo(converted);
+    }
+  }
+
+  /// The first builds with cluster version 11 gave a cluster the layout of a data directory.
+  @Test
+  void clusterFinishesACommitThatNamesNoAttemptAndDeletesTheOtherAttempts() throws IOException {
+    load("1");
+    Deployment reference = new Deployment();
+    reference.convert(_ -> {});
+    Deployment cluster = new Deployment();
+    assertThatThrownBy(() -> cluster.convert(cluster::killIfCommitted)).isInstanceOf(Killed.class);
+    assertThat(cluster.contents())
+        .containsEntry("meta store/conversion", ByteBuffer.wrap("APPLYING".getBytes(UTF_8)))
+        .containsKey(".conversion/plan");
+    assertThat(cluster.objects.list(".conversion/objects/segments/")).isNotEmpty();
+    cluster.objects.put(".conversion/7/objects/segments/abandoned", new byte[1]);
+
+    cluster.start(true, _ -> {});
 
     assertThat(cluster.contents()).isEqualTo(reference.contents());
   }

@@ -100,31 +100,42 @@ public final class ClusterConversion {
                       log.warn("cannot renew the lock of the conversion: {}", failure.toString());
                       return null;
                     }));
+    Conversion attempt = null;
     try {
       TxnResult lock =
           await(
               meta.txn(Txn.builder().ifAbsent(LOCK_KEY).put(LOCK_KEY, new byte[0], lease).build()));
       if (lock.succeeded()) {
-        convert(new Compare.ModRevision(LOCK_KEY, lock.revision()));
+        attempt = conversion.withAttempt(lock.revision());
+        convert(attempt, new Compare.ModRevision(LOCK_KEY, lock.revision()));
       }
     } finally {
       renewal.cancel();
       await(meta.revokeLease(lease));
+      // If it was overtaken, the winner may have cleaned up before its last writes.
+      if (attempt != null) {
+        attempt.discardUnlessCommitted();
+      }
     }
   }
 
-  private void convert(Compare holdsLock) {
+  private void convert(Conversion attempt, Compare holdsLock) {
     List<Compare> exclusive = new ArrayList<>(List.of(holdsLock));
-    if (conversion.state() == State.OLD) {
+    if (attempt.state() == State.OLD) {
       // An old process that starts before the commit must prevent it.
       exclusive.add(isUnchanged(NODE_ID_KEY));
       exclusive.add(isUnchanged(Conversion.TERM_KEY));
       if (hasSessions()) {
         return;
       }
-      conversion.prepare();
+      try {
+        attempt.prepare();
+      } catch (DbException e) {
+        attempt.requireExclusive(exclusive); // Otherwise the data may not be unchanged, as e says.
+        throw e;
+      }
     }
-    conversion.complete(exclusive);
+    attempt.complete(exclusive);
   }
 
   private Compare isUnchanged(String key) {

@@ -43,25 +43,29 @@ import org.slf4j.LoggerFactory;
 /// | --- | --- | --- |
 /// | [State#OLD] | [#prepare] stages the new objects and the [Plan]. One transaction then commits | The old build |
 /// | [State#APPLYING] | The staged objects replace the old ones, and the plan is applied | No build |
-/// | [State#CLEANING] | The plan is deleted | No build |
+/// | [State#CLEANING] | What any attempt has staged is deleted | No build |
 /// | [State#CURRENT] | | Builds with [ClusterVersion#CONVERTED_DATA] |
 ///
 /// The commit stores that cluster version. Every build that accepts it also knows these states, so
 /// none reads half-converted data, or the old records that [remain in the WAL][OldMessages].
 ///
+/// The object store has no fence, so a coordinator that has lost its lock may go on staging and
+/// deleting. Each attempt therefore has a directory of its own, and the commit names the one to
+/// apply. Before [State#CLEANING], an attempt discards only its own.
+///
 /// Methods block, and throw [DbException] with a message for the operator. The caller must exclude
-/// other conversions and servers.
+/// servers, and other conversions with the same `attempt`.
 ///
 /// @param blocking runs requests to the object store in parallel
 /// @param rng chooses the identity of stores that have none
-public record Conversion(Stores stores, Executor blocking, Rng rng) {
-  /// The object whose existence means that a conversion is incomplete.
+/// @param attempt the revision of a cluster's lock, or 0 under a lock that cannot be lost
+public record Conversion(Stores stores, Executor blocking, Rng rng, long attempt) {
+  /// The plan of attempt 0, whose existence means that a data directory is not fully converted.
   public static final String PLAN = ObjectKeys.CONVERSION + "/plan";
 
-  /// Precedes the key of the object that a staged one replaces.
-  static final String STAGED = ObjectKeys.CONVERSION + "/objects/";
-
-  /// Holds the name of the state, between the commit and the end.
+  /// Holds the name of the state, between the commit and the end. [State#APPLYING] is followed by a
+  /// space and the attempt, unless that is 0. A build that knows no attempts cannot parse this, and
+  /// so applies no other plan.
   private static final String STATE_KEY = "store/conversion";
 
   /// Every deployment that has had a coordinator has this key.
@@ -91,13 +95,48 @@ public record Conversion(Stores stores, Executor blocking, Rng rng) {
     CURRENT
   }
 
+  /// Creates attempt 0.
+  public Conversion(Stores stores, Executor blocking, Rng rng) {
+    this(stores, blocking, rng, /* attempt= */ 0);
+  }
+
+  Conversion withAttempt(long number) {
+    return new Conversion(stores, blocking, rng, number);
+  }
+
+  private String directory() {
+    return ObjectKeys.CONVERSION + "/" + (attempt == 0 ? "" : attempt + "/");
+  }
+
+  private String planKey() {
+    return directory() + "plan";
+  }
+
+  /// Returns what precedes the key of the object that a staged one replaces.
+  String stagedPrefix() {
+    return directory() + "objects/";
+  }
+
+  private Optional<String[]> readStateFields() {
+    return await(stores.meta.get(STATE_KEY))
+        .map(entry -> new String(entry.value(), StandardCharsets.US_ASCII).split(" ", -1));
+  }
+
+  /// Returns the attempt that is being applied, or 0 in the other states.
+  private long committedAttempt() {
+    return readStateFields()
+        .filter(fields -> fields.length > 1)
+        .map(fields -> Long.parseLong(fields[1]))
+        .orElse(0L);
+  }
+
   /// Reads the state.
   public State state() {
     // In this order, because a commit changes both and the end only the second.
     Optional<KeyValue> identity = await(stores.meta.get(OldIdentity.KEY));
-    Optional<KeyValue> state = await(stores.meta.get(STATE_KEY));
+    Optional<String[]> state = readStateFields();
     if (state.isPresent()) {
-      return State.valueOf(new String(state.get().value(), StandardCharsets.US_ASCII));
+      return State.valueOf(state.get()[0]);
     }
     return identity.map(Conversion::isOld).orElseGet(this::predatesIdentities)
         ? State.OLD
@@ -124,8 +163,8 @@ public record Conversion(Stores stores, Executor blocking, Rng rng) {
   public void prepare() {
     ObjectStore objects = stores.objects.get();
     try {
-      objects.delete(PLAN);
-      objects.deleteAll(STAGED);
+      objects.delete(planKey());
+      objects.deleteAll(stagedPrefix());
       Map<String, byte[]> entries = readEntries();
       byte[] identity = entries.get(OldIdentity.KEY);
       OldIdentity old = identity == null ? OldIdentity.NONE : OldIdentity.decode(identity);
@@ -138,9 +177,9 @@ public record Conversion(Stores stores, Executor blocking, Rng rng) {
         throw OldIdentity.mismatch("the WAL");
       }
       log.atInfo().addKeyValue("from", old.version()).log("converting the stored data");
-      putVerified(PLAN, Gzip.compress(WireJson.write(new Planner(this, old, entries).run())));
+      putVerified(planKey(), Gzip.compress(WireJson.write(new Planner(this, old, entries).run())));
     } catch (DbException e) {
-      objects.deleteLeftovers(ObjectKeys.CONVERSION + "/", e);
+      objects.deleteLeftovers(directory(), e);
       throw DbException.withExactMessage(
               e.code(),
               "the data of an earlier build cannot be converted: "
@@ -171,7 +210,7 @@ public record Conversion(Stores stores, Executor blocking, Rng rng) {
   /// @param exclusive conditions that hold as long as nobody else uses the stores
   public void complete(List<Compare> exclusive) {
     State state = state();
-    if (state == State.OLD && !stores.objects.get().exists(PLAN)) {
+    if (state == State.OLD && !stores.objects.get().exists(planKey())) {
       prepare();
     }
     try {
@@ -188,6 +227,18 @@ public record Conversion(Stores stores, Executor blocking, Rng rng) {
     }
   }
 
+  /// Deletes what this attempt has staged, unless that is being applied. Its lock must be gone, so
+  /// that no delayed commit can succeed afterwards.
+  void discardUnlessCommitted() {
+    try {
+      if (committedAttempt() != attempt) {
+        stores.objects.get().deleteAll(directory());
+      }
+    } catch (DbException e) {
+      log.warn("cannot delete the unused objects in {}: {}", directory(), e.toString());
+    }
+  }
+
   /// Performs the step that leaves `state`, and stores and returns the next state.
   private State advance(State state, List<Compare> exclusive) {
     Txn.Builder txn = Txn.builder();
@@ -198,18 +249,19 @@ public record Conversion(Stores stores, Executor blocking, Rng rng) {
             yield State.APPLYING;
           }
           case APPLYING -> {
-            apply(readPlan(), exclusive);
+            withAttempt(committedAttempt()).apply(exclusive);
             yield State.CLEANING;
           }
           case CLEANING, CURRENT -> {
-            stores.objects.get().delete(PLAN);
+            stores.objects.get().deleteAll(ObjectKeys.CONVERSION + "/");
             yield State.CURRENT;
           }
         };
     if (next == State.CURRENT) {
       txn.delete(STATE_KEY);
     } else {
-      txn.put(STATE_KEY, next.name().getBytes(StandardCharsets.US_ASCII));
+      String value = next == State.APPLYING && attempt != 0 ? next + " " + attempt : next.name();
+      txn.put(STATE_KEY, value.getBytes(StandardCharsets.US_ASCII));
     }
     write(txn.build(), exclusive);
     log.atInfo().addKeyValue("state", next).log("the conversion has advanced");
@@ -217,13 +269,20 @@ public record Conversion(Stores stores, Executor blocking, Rng rng) {
   }
 
   private Plan readPlan() {
-    return WireJson.read(Gzip.decompress(stores.objects.get().get(PLAN)), Plan.class);
+    return WireJson.read(Gzip.decompress(stores.objects.get().get(planKey())), Plan.class);
   }
 
-  private void apply(Plan plan, List<Compare> exclusive) {
+  private void apply(List<Compare> exclusive) {
+    requireExclusive(exclusive); // Otherwise the state may have advanced before it was read.
+    Plan plan = readPlan();
     ObjectStore objects = stores.objects.get();
-    inParallel(objects.list(STAGED), staged -> install(staged, exclusive));
-    inParallel(plan.obsoleteObjects(), objects::delete);
+    inParallel(objects.list(stagedPrefix()), staged -> install(staged, exclusive));
+    inParallel(
+        plan.obsoleteObjects(),
+        key -> {
+          requireExclusive(exclusive);
+          objects.delete(key);
+        });
     Txn.Builder changes = Txn.builder();
     plan.puts().forEach(changes::put);
     plan.deletes().forEach(changes::delete);
@@ -238,10 +297,16 @@ public record Conversion(Stores stores, Executor blocking, Rng rng) {
 
   /// Deletes each staged object once it is in place, so the space of one copy is enough.
   private void install(ObjectStat staged, List<Compare> exclusive) {
-    write(Txn.builder().build(), exclusive); // The object store has no fence of its own.
+    requireExclusive(exclusive);
     ObjectStore objects = stores.objects.get();
-    objects.put(staged.key().substring(STAGED.length()), ObjectWriter.copyOf(objects, staged));
+    String key = staged.key().substring(stagedPrefix().length());
+    objects.put(key, ObjectWriter.copyOf(objects, staged));
     objects.deleteListed(staged.key());
+  }
+
+  /// Stands in for the fence that the object store lacks.
+  void requireExclusive(List<Compare> exclusive) {
+    write(Txn.builder().build(), exclusive);
   }
 
   private void write(Txn txn, List<Compare> exclusive) {

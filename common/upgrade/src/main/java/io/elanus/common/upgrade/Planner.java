@@ -135,7 +135,7 @@ final class Planner {
     if (segment == null) {
       return;
     }
-    String staged = Conversion.STAGED + path;
+    String staged = conversion.stagedPrefix() + path;
     if (segment.keepsCompound()) {
       conversion.putVerified(staged + OldSegment.MANIFEST, segment.manifest());
     } else {
@@ -160,7 +160,7 @@ final class Planner {
           ByteBuffer out = ByteBuffer.allocate(stored.length + Integer.BYTES + Long.BYTES);
           out.put(stored).putInt(Long.BYTES).putLong(0);
           out.putInt(0, walChecksum(object.key(), out.array()));
-          conversion.putVerified(Conversion.STAGED + object.key(), out.array());
+          conversion.putVerified(conversion.stagedPrefix() + object.key(), out.array());
         }
       }
     }
