@@ -466,6 +466,32 @@ def test_a_migration_that_lacks_the_lock_cannot_drop_or_alter_a_collection(serve
         assert "has taken over" in json.load(response)["message"]
 
 
+def test_a_migration_drops_aliases_only_of_locked_collections(server):
+    name, client, run = next(NAMES), MilvusClient(server.uri), {"client_request_id": "elanus-migrate/earlier/1"}
+    client.create_collection(name, dimension=2, properties={LOCK: "later"})
+    for alias in "left_over", "in_use":
+        client.create_alias(name, alias)
+    client.drop_alias("left_over", **run)
+    client.drop_collection_properties(name, [LOCK])
+    with pytest.raises(MilvusException, match="has taken over"):
+        client.drop_alias("in_use", **run)
+    assert server.rest("aliases/list", collectionName=name) == ["in_use"]
+
+
+def test_aliases_that_a_last_pass_could_not_create_stay_the_users(source, server):
+    name, other, aliases = create(source, [1]), next(NAMES), ["refused", "untried"]
+    server.rest("collections/create", collectionName=other, dimension=2)
+    for alias in aliases:
+        source.rest("aliases/create", collectionName=name, aliasName=alias)
+        server.rest("aliases/create", collectionName=other, aliasName=alias)
+    migrate(server, source.uri, name, "--final", status=1)
+
+    for alias in aliases:
+        server.rest("aliases/alter", collectionName=name, aliasName=alias)
+    migrate(server, source.uri, name)
+    assert sorted(server.rest("aliases/list", collectionName=name)) == aliases
+
+
 def test_the_aliases_of_a_failed_last_pass_follow_the_source(source, server):
     blue, green = create(source, [1]), create(source, [1])
     for name, alias in (blue, "live"), (green, "obsolete"), (green, "taken"):

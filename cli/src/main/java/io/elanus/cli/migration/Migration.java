@@ -56,7 +56,7 @@ final class Migration implements AutoCloseable {
   /// @param digests describe the source's definition, for [DefinitionFollower]
   /// @param latest the source's latest time before the most recent complete pass, if it is known
   /// @param sourceRows the source's row count in the last pass
-  /// @param aliases those that a handover may have created, which is saved before it does
+  /// @param aliases those that a handover may have created; each is saved just before it does
   /// @param outcome null until the migration is finished
   record State(
       long sourceId,
@@ -315,13 +315,7 @@ final class Migration implements AutoCloseable {
     List<String> wanted = definition.description().getAliasesList();
     List<String> present = target.describe().description().getAliasesList();
     List<String> missing = wanted.stream().filter(alias -> !present.contains(alias)).toList();
-    if (!isReadOnly && !missing.isEmpty()) {
-      save(DefinitionFollower.digests(definition), savedLatest, missing);
-    }
-    for (String alias : missing) {
-      dropIfLeftOver(alias);
-      target.client().rest("aliases/create", target.request().put("aliasName", alias));
-    }
+    createAliases(missing);
     for (String alias : present) {
       if (!wanted.contains(alias)) {
         terminal.note(
@@ -336,6 +330,30 @@ final class Migration implements AutoCloseable {
             "warning: %s is 0, which denies requests to %s on the target too; drop that property before you switch"
                 .formatted(key, target));
       }
+    }
+  }
+
+  /// The next pass drops the saved aliases, so they must not include one that was refused or never
+  /// tried. The user may point an alias of that name at the copy meanwhile.
+  private void createAliases(List<String> aliases) {
+    for (int created = 0; created < aliases.size(); created++) {
+      String alias = aliases.get(created);
+      dropIfLeftOver(alias);
+      saveAliases(aliases.subList(0, created + 1));
+      try {
+        target.client().rest("aliases/create", target.request().put("aliasName", alias));
+      } catch (CommandException e) {
+        if (e.isResponse()) {
+          saveAliases(aliases.subList(0, created));
+        }
+        throw e;
+      }
+    }
+  }
+
+  private void saveAliases(List<String> aliases) {
+    if (!isReadOnly) {
+      save(DefinitionFollower.digests(definition), savedLatest, aliases);
     }
   }
 

@@ -47,9 +47,21 @@ public final class MigrationLock {
   /// Throws QUOTA_EXCEEDED if the request is from a run that does not hold the lock.
   public static void checkNotOvertaken(CollectionMeta collection, String requestId) {
     if (requestId.startsWith(REQUEST_PREFIX) && !isHolder(collection, requestId)) {
-      throw DbException.withExactMessage(
-          ErrorCode.QUOTA_EXCEEDED,
-          "another command has taken over its migration, or the migration was abandoned");
+      throw overtaken();
     }
+  }
+
+  /// Throws QUOTA_EXCEEDED if the request is from a run, and no run holds the lock.
+  public static void checkStillLocked(CollectionMeta collection, String requestId) {
+    if (requestId.startsWith(REQUEST_PREFIX)
+        && !collection.options().properties().containsKey(PROPERTY)) {
+      throw overtaken();
+    }
+  }
+
+  private static DbException overtaken() {
+    return DbException.withExactMessage(
+        ErrorCode.QUOTA_EXCEEDED,
+        "another command has taken over its migration, or the migration was abandoned");
   }
 }

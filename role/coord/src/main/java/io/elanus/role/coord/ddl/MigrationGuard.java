@@ -8,7 +8,8 @@ import io.elanus.wire.service.DdlRequest;
 import java.util.Optional;
 
 /// Enforces the [MigrationLock] for DDL. Only the holder may change the rows of a locked
-/// collection, and a migration may alter or drop only a collection whose lock it holds.
+/// collection, and a migration may alter or drop only a collection whose lock it holds. It may drop
+/// an alias of any locked collection, because its source may have moved the alias from there.
 final class MigrationGuard {
   private MigrationGuard() {}
 
@@ -35,6 +36,10 @@ final class MigrationGuard {
           default -> Optional.empty();
         };
     altered.ifPresent(collection -> MigrationLock.checkNotOvertaken(collection, requestId));
+    if (request instanceof DdlRequest.DropAlias r) {
+      find(catalog, r.database(), r.alias())
+          .ifPresent(collection -> MigrationLock.checkStillLocked(collection, requestId));
+    }
   }
 
   /// A missing collection is left to the request's own validation.
