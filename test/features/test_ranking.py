@@ -252,6 +252,7 @@ def test_chain_over_rest(server, client):
     ({"function_chains": chain().map("x", fn.xgboost(col("price"), model_resource="m"))}, "xgboost is not supported"),
     ({"function_chains": chain().map("$score", fn.num_combine(col("$score"), col("rating")))}, "null_policy"),
     ({"function_chains": chain().limit(1), "order_by_fields": ORDER}, "cannot be used together"),
+    ({"function_chains": chain().limit(1), "group_by_field": "shop", "search_params": {"elanus.candidates": 200}}, "operator group_by"),
     ({"search_params": {"elanus.candidates": 0}}, "should be in range"),
     ({"search_params": {"elanus.candidates": "many"}}, "should be an integer"),
 ])

@@ -17,11 +17,13 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalDouble;
+import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.function.UnaryOperator;
 
@@ -41,14 +43,18 @@ final class HitTable {
   /// The scores and the other columns that steps have set, in the order of [#hits].
   private final Map<String, Column> computed = new HashMap<>();
 
+  /// The columns in which smaller is better: the distances of a search, also after rounding.
+  private final Set<String> distances = new HashSet<>();
+
   private RankedRows hits;
-  private boolean largerIsBetter;
 
   private HitTable(Chain chain, Fusion.Result start) {
     this.chain = chain;
     this.hits = start.hits();
     set(Chain.SCORE, row -> OptionalDouble.of(start.scores()[row]));
-    this.largerIsBetter = start.largerIsBetter();
+    if (!start.largerIsBetter()) {
+      distances.add(Chain.SCORE);
+    }
   }
 
   /// Returns the table that enters the steps of `chain`, of which a merge keeps `depth` hits per
@@ -98,12 +104,17 @@ final class HitTable {
       }
     }
     computed.put(name, column.build());
-    largerIsBetter |= name.equals(Chain.SCORE);
+    distances.remove(name);
   }
 
   private void compute(Chain.Compute step) {
     List<Column> inputs = step.inputs().stream().map(this::column).toList();
+    boolean isDistance =
+        step.function() instanceof ScoreFunction.Round && distances.containsAll(step.inputs());
     set(step.output(), row -> step.function().apply(inputs, row));
+    if (isDistance) {
+      distances.add(step.output());
+    }
   }
 
   private void sort(Chain.Sort step) {
@@ -132,6 +143,7 @@ final class HitTable {
   private void group(Chain.Group step) {
     Column values = step.key().apply(this);
     Column scores = checkedScores();
+    boolean largerIsBetter = !distances.contains(Chain.SCORE);
     Comparator<Integer> bestFirst = order(new Chain.Sort(Chain.SCORE, largerIsBetter, Chain.ID));
     PrimaryKeys keys = hits.keys();
     // Adding zero makes -0.0 equal to 0.0. A decay to zero yields both.

@@ -61,7 +61,13 @@ record Ranking(
       throw DbException.invalid(
           "order_by and function rerank cannot be used together; sort in the function chain");
     }
-    // A formula may separate the hits of a group.
+    // A formula may separate the hits of a group, so no page of groups can be cut from its result.
+    if (isFormula && grouping != null && candidates > 0) {
+      throw DbException.invalid(
+          PropertyKeys.CANDIDATES
+              + " cannot be used with both group_by_field and a function chain;"
+              + " group with the chain's operator group_by");
+    }
     GroupPlan groups = isFormula ? null : grouping;
     Chain ranker =
         chain == null || groups == null

@@ -8,6 +8,7 @@ import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.schema.StructSchema;
 import io.elanus.common.ingest.JsonText;
+import io.elanus.wire.meta.History;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.OptionKeys;
 import io.elanus.wire.meta.OptionKeys.Place;
@@ -34,11 +35,13 @@ public final class UnknownOptions {
               : switch (place) {
                 case INDEX -> "expected " + IndexMeta.REPLACE;
                 case READ ->
-                    "unknown search parameter; expected %s, %s or %s"
+                    "unknown search parameter; expected %s, %s, %s, %s or %s"
                         .formatted(
                             PropertyKeys.SEARCH_RECALL,
+                            PropertyKeys.CANDIDATES,
                             PropertyKeys.FUZZINESS,
-                            PropertyKeys.PREFIX);
+                            PropertyKeys.PREFIX,
+                            History.AS_OF);
                 case DATABASE, COLLECTION -> "expected one of " + place.keys();
                 case OTHER -> "no option of Elanus can be set here";
               };

@@ -159,7 +159,7 @@ class ReadTasksTest {
     String forged = "{\"elanus.exhaustive\":true,\"elanus.slice\":\"0/2\",\"elanus.page_size\":1}";
 
     assertThatThrownBy(() -> proxy.search(CONTEXT, search(params("params", forged))).join())
-        .hasMessageContaining("unknown search parameter");
+        .hasMessageContainingAll("unknown search parameter", "elanus.candidates");
     assertThat(cluster.reads).isEmpty();
   }
 

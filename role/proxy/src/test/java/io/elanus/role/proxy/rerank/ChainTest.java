@@ -265,6 +265,23 @@ class ChainTest {
         .hasMessageContaining(message);
   }
 
+  /// A rounded distance is still a distance, and the result of any other function is a relevance.
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          round_decimal|$score|'decimal':1; 1 2
+          num_combine|$score $id|'mode':'sum' > round_decimal|$score|'decimal':1; 3 2
+          """)
+  void roundingKeepsTheDirectionOfGroups(String maps, String expected) {
+    Chain chain = formula(maps + " > group_by|n|'field':'n','group_size':1,'limit':2");
+
+    assertThat(run(chain, input(MetricType.L2, keys(1, 2, 3), 0.11f, 0.52f, 0.93f)).keys())
+        .isEqualTo(keysOf(expected));
+  }
+
   @Test
   void boundsTheWorkPerHit() {
     assertThatThrownBy(() -> formula("sort|n| > ".repeat(64) + "sort|n|"))
