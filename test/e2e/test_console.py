@@ -18,6 +18,7 @@ import threading
 import time
 import urllib.parse
 import urllib.request
+import zipfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -369,6 +370,44 @@ def test_highlights_are_text_even_inside_markup(page, site):
     expect(page.locator("mark")).to_have_text(["onerror", "script", "script"])
     expect(page.locator(".hits .text")).to_have_text(f"kite {HOSTILE}")
     assert page.locator(".hits img, .hits script").count() == 0
+
+
+def test_typos_wait_for_the_cluster_version(page, tmp_path):
+    with zipfile.ZipFile(ROOT / "test/it/src/test/golden/version-12/data.zip") as archive:
+        archive.extractall(tmp_path / "data")
+    outputs, notes = ["words", "terms"], {"collectionName": "notes"}
+    fields = [{"fieldName": "id", "dataType": "Int64", "isPrimary": True},
+              {"fieldName": "text", "dataType": "VarChar",
+               "elementTypeParams": {"max_length": 99, "enable_analyzer": True, "enable_match": True}},
+              *({"fieldName": name, "dataType": "SparseFloatVector"} for name in outputs)]
+    functions = [{"name": name, "type": "BM25", "inputFieldNames": ["text"], "outputFieldNames": [name]} for name in outputs]
+    fuzzy = 'text_match(text, "ktie", fuzziness=1)'
+    gated = [("entities/search", {**notes, "annsField": "words", "data": ["kit"], "searchParams": {"elanus.prefix": True}}),
+             ("entities/search", {**notes, "annsField": "words", "data": ["kite"], "filter": fuzzy}),
+             ("entities/query", {**notes, "filter": fuzzy}),
+             ("entities/delete", {**notes, "filter": f"not {fuzzy}"}),
+             ("collections/alter_properties", {**notes, "properties": {"elanus.fuzziness": "auto"}}),
+             ("collections/create", {"collectionName": "typed", "dimension": 2, "properties": {"elanus.prefix": True}})]
+    with standalone_for(page, tmp_path, "rootCoord.dmlChannelNum=2", "elanus.security.allowUnprotected=true") as server:
+        server.rest("collections/create", schema={"fields": fields, "functions": functions}, **notes,
+                    indexParams=[{"fieldName": name, "indexType": "AUTOINDEX", "metricType": "BM25"} for name in outputs])
+        server.rest("entities/insert", data=[{"id": 1, "text": "kite kits"}, {"id": 2, "text": "kits"}], **notes)
+        for route, body in gated:
+            with pytest.raises(CallFailed, match="requires cluster version 13"):
+                server.rest(route, **body)
+        for options in [], ["--field", "words"]:
+            assert [hit["fields"]["id"] for hit in server.json("search", "notes", "kite", *options)] == [1]
+        assert "elanus upgrade" in server.run("search", "notes", "kite", "--fuzziness", 1, status=1).stderr
+        visit(page, server, "search?name=notes")
+        search(page, "kite kitz")
+        expect(page.locator("mark")).to_have_text(["kite"])
+
+        server.rest("cluster/version", **{"raise": True})
+        search(page, "ktie")
+        expect(page.get_by_role("region", name="Code")).to_contain_text("elanus.fuzziness")
+        expect(page.locator("mark")).to_have_text(["kite"])
+        for route, body in gated:
+            server.rest(route, **body)
 
 
 def test_a_hit_shows_generated_keys_only_when_opened(page, site, tmp_path):

@@ -56,6 +56,7 @@ final class ResultRows {
   private final RemoteCollection collection;
   private final JsonNode described;
   private final List<JsonNode> fields;
+  private boolean hasNotedRelease;
 
   /// Takes the response of `collections/describe`.
   ResultRows(Invocation invocation, RemoteCollection collection, JsonNode described) {
@@ -106,7 +107,10 @@ final class ResultRows {
       if (request.path("outputFields").path(0).asString("").equalsIgnoreCase("count(*)")) {
         throw new CommandException(problem);
       }
-      invocation.terminal().note(problem);
+      if (!hasNotedRelease) {
+        invocation.terminal().note(problem);
+        hasNotedRelease = true;
+      }
     }
     try {
       return collection.client().rest(route, request.put("consistencyLevel", "Strong"));

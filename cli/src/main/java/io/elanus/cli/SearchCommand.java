@@ -117,11 +117,7 @@ final class SearchCommand implements Command {
       request.putArray("search").addAll(searches);
       request.putObject("rerank").put("strategy", "rrf").putObject("params").put("k", RRF_K);
     }
-    JsonNode hits =
-        results.read(
-            searches.size() == 1 ? "entities/search" : "entities/hybrid_search",
-            request,
-            invocation.option("filter", ""));
+    JsonNode hits = search(invocation, results, request);
     ArrayNode json = JsonNodeFactory.instance.arrayNode();
     String key = keyField(fields);
     Map<String, JsonNode> shadowed =
@@ -137,6 +133,25 @@ final class SearchCommand implements Command {
     }
     results.print(json, json, invocation.argument(1));
     return true;
+  }
+
+  /// Sends the request, and repeats it without the default fuzziness if the server refuses that, as
+  /// it does below cluster version 13. Only an administrator may ask for the version.
+  private static JsonNode search(Invocation invocation, ResultRows results, ObjectNode request) {
+    String route = request.has("search") ? "entities/hybrid_search" : "entities/search";
+    String filter = invocation.option("filter", "");
+    try {
+      return results.read(route, request, filter);
+    } catch (CommandException e) {
+      if (invocation.option("fuzziness") != null
+          || !String.valueOf(e.getMessage()).contains(PropertyKeys.FUZZINESS)) {
+        throw e;
+      }
+      request
+          .findParents("searchParams")
+          .forEach(each -> ((ObjectNode) each).remove("searchParams"));
+      return results.read(route, request, filter);
+    }
   }
 
   /// Sets the fuzziness of the BM25 searches: the `chosen` one, or else that of the collection, or

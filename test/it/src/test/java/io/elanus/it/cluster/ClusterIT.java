@@ -7,6 +7,7 @@ import io.elanus.it.cluster.ProcessCluster.Member;
 import io.elanus.it.support.FacetModel;
 import io.elanus.it.support.RestClient;
 import io.elanus.it.support.SelectiveFilterModel;
+import io.elanus.it.support.TypoModel;
 import io.elanus.it.support.UpdateRace;
 import io.elanus.testkit.BackgroundWork;
 import java.io.IOException;
@@ -192,6 +193,14 @@ class ClusterIT {
     try (RestClient rest = new RestClient(baseUri.replace("/v2/vectordb/", ""))) {
       new FacetModel(new Rng(2), rest).run(background);
       rest.postOk("collections/drop", "{'collectionName':'facets'}");
+    }
+  }
+
+  @Test
+  void typosMatchModel() throws Exception {
+    BackgroundWork background = new BackgroundWork(awaitLeader().managementPort());
+    try (RestClient rest = new RestClient(baseUri.replace("/v2/vectordb/", ""))) {
+      new TypoModel(new Rng(1), rest).run(background);
     }
   }
 

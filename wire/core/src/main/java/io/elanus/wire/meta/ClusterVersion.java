@@ -33,6 +33,9 @@ public final class ClusterVersion {
   /// From this version on, every proxy enforces row policies.
   public static final int ROW_POLICIES = 12;
 
+  /// From this version on, every node tolerates typos and prefixes in searches and in `text_match`.
+  public static final int TYPOS = 13;
+
   public static final int LATEST = 13;
 
   /// The version to which tests upgrade. It has the formats of [#LATEST], and its number is so high

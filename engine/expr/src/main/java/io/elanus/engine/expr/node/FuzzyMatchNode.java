@@ -8,6 +8,7 @@ import io.elanus.engine.text.fuzzy.FuzzyTerm;
 import io.elanus.engine.text.fuzzy.TermDictionary;
 import io.elanus.engine.text.fuzzy.Tolerance;
 import io.elanus.engine.text.terms.TermQuery;
+import io.elanus.engine.text.token.Token;
 import java.util.List;
 import java.util.function.Function;
 
@@ -33,12 +34,15 @@ public final class FuzzyMatchNode extends FieldNode {
   }
 
   /// Creates a node that matches rows with a term within `maxEdits` of any word of `text`.
-  public static FuzzyMatchNode withinEdits(int slot, FieldSchema field, String text, int maxEdits) {
+  public static FieldNode withinEdits(int slot, FieldSchema field, String text, int maxEdits) {
     Analyzer analyzer = FieldAnalyzer.of(field).defaultAnalyzer();
+    List<String> terms = analyzer.forQueries().tokens(text).stream().map(Token::term).toList();
+    if (terms.stream()
+        .anyMatch(term -> term.codePointCount(0, term.length()) > FuzzyTerm.MAX_EDITED_LENGTH)) {
+      return new FuzzyScanNode(slot, analyzer, terms, maxEdits);
+    }
     List<FuzzyTerm> words =
-        analyzer.forQueries().tokens(text).stream()
-            .map(token -> new FuzzyTerm(token.term(), maxEdits, /* isPrefix= */ false))
-            .toList();
+        terms.stream().map(term -> new FuzzyTerm(term, maxEdits, /* isPrefix= */ false)).toList();
     return new FuzzyMatchNode(slot, analyzer, words, /* minimum= */ 1);
   }
 

@@ -79,6 +79,29 @@ public final class FilterExpressions {
     return expr;
   }
 
+  /// Returns whether a filter passes `fuzziness` or `prefix` to `text_match`, with any value. Its
+  /// tree does not show a default value, or a condition that was folded away.
+  public static boolean hasToleranceOption(String text) {
+    // The test spares other filters the tokenizing.
+    if (!text.contains("text_match") && !text.contains("TEXT_MATCH")) {
+      return false;
+    }
+    TokenBuffer tokens;
+    try {
+      tokens = Lexer.tokenize(text);
+    } catch (ParseFailure _) {
+      return false; // Reporting that is up to the parser.
+    }
+    for (int i = 1; tokens.kind(i) != TokenKind.END; i++) {
+      if (tokens.kind(i) == TokenKind.ASSIGN
+          && (tokens.text(i - 1).equalsIgnoreCase("fuzziness")
+              || tokens.text(i - 1).equalsIgnoreCase("prefix"))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   private static Expr parseInner(
       String text, CollectionSchema schema, Map<String, Value> templates, ZoneId zone) {
     if (text.isBlank()) {

@@ -2,12 +2,19 @@ package io.elanus.engine.expr.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elanus.base.random.Rng;
 import io.elanus.base.schema.DataType;
 import io.elanus.engine.expr.TestTable;
+import io.elanus.engine.expr.parse.FilterExpressions;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.FilterFormatter;
+import io.elanus.testkit.EditDistance;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests `text_match`, `phrase_match` and `text_match_fuzzy`.
 final class TextMatchTest {
@@ -58,5 +65,60 @@ final class TextMatchTest {
 
     assertThat(table().select(expr)).hasToString(expected);
     assertThat(table().parse(FilterFormatter.of(expr))).isEqualTo(expr);
+  }
+
+  /// The dictionary takes words of up to 63 code points.
+  @ParameterizedTest
+  @ValueSource(ints = {63, 64, 90})
+  void fuzzyMatchEditsWordsOfAnyLength(int length) {
+    Rng rng = new Rng(length);
+    String word = "abcab".repeat(20).substring(0, length);
+    TestTable table = new TestTable().key("id", DataType.INT64).textMatchField("m");
+    List<String> terms = new ArrayList<>();
+    for (int id = 0; id < 300; id++) {
+      StringBuilder term = new StringBuilder(word);
+      for (int edit = 0; edit < id % 4; edit++) {
+        // Edits at either end are likely to touch each other.
+        int at = rng.nextInt(3) + (id % 3) * (term.length() - 3) / 2;
+        char letter = term.charAt(at);
+        term.deleteCharAt(at);
+        switch (rng.nextInt(4)) {
+          case 0 -> term.insert(at, 'x');
+          case 1 -> term.insert(at, "b" + letter);
+          case 2 -> term.insert(Math.max(0, at - 1), letter);
+          default -> {}
+        }
+      }
+      terms.add(term.toString());
+      table.row(id, "a " + term);
+    }
+    table.row(300, "fix").row(301, null);
+
+    for (int edits : List.of(1, 2)) {
+      String filter =
+          "not text_match_fuzzy(m, 'fox %s', max_edit_distance=%d)".formatted(word, edits);
+      List<Integer> distant =
+          IntStream.range(0, terms.size())
+              .filter(id -> EditDistance.between(word, terms.get(id)) > edits)
+              .boxed()
+              .toList();
+      assertThat(table.select(table.parse(filter))).hasToString(distant.toString());
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          id > 0 and not TEXT_MATCH(m, 'a', Prefix = true);     true
+          text_match(m, 'a', fuzziness=0);                      true
+          text_match(m, 'prefix=true', minimum_should_match=1); false
+          text_match(m, 'a') and prefix == 1;                   false
+          text_match_fuzzy(m, 'a', max_edit_distance=1);        false
+          """)
+  void findsToleranceOptions(String filter, boolean expected) {
+    assertThat(FilterExpressions.hasToleranceOption(filter)).isEqualTo(expected);
   }
 }

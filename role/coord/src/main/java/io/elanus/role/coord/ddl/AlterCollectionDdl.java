@@ -136,6 +136,7 @@ final class AlterCollectionDdl {
         meta.withSchema(schema).withOptions(new CollectionMeta.Options(consistency, properties));
     loads.checkReplicaChanges(ReplicaProperties.changes(catalog, after));
     WritePolicy.checkVersionField(schema, properties);
+    DdlPropertyRules.checkSupported(request.set(), version.current());
     RowSecurity.check(properties, meta.policies(), version.current());
     boolean addsCondition =
         (WritePolicy.checksKeys(after) && !WritePolicy.checksKeys(meta))

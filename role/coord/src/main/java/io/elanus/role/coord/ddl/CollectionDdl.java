@@ -281,6 +281,7 @@ final class CollectionDdl {
 
   /// Plans the creation, reserving PChannels and a share of the limits until its broadcast ends.
   private DdlPlan reserve(Draft draft, CollectionMeta.Options options) {
+    DdlPropertyRules.checkSupported(options.properties(), version.current());
     RowSecurity.check(options.properties(), draft.policies(), version.current());
     List<PChannel> pchannels = placer.reserve(draft.shards());
     long capacity = (long) draft.shards() * draft.partitions().size();

@@ -7,6 +7,7 @@ import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.role.coord.catalog.CatalogErrors;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.WarmupPolicy;
@@ -43,6 +44,16 @@ final class DdlPropertyRules {
           "invalid offset cache index params: only bitmap index support "
               + IndexParamKeys.OFFSET_CACHE
               + " now");
+    }
+  }
+
+  /// Throws OPERATION_UNSUPPORTED while `clusterVersion` allows a proxy that would ignore one of
+  /// the collection properties in `set`.
+  static void checkSupported(Map<String, String> set, int clusterVersion) {
+    for (String key : List.of(PropertyKeys.FUZZINESS, PropertyKeys.PREFIX)) {
+      if (set.containsKey(key)) {
+        ClusterVersion.require(ClusterVersion.TYPOS, clusterVersion, "the property " + key);
+      }
     }
   }
 

@@ -147,7 +147,8 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
                 authorizer, caches.collections(), services.catalog(), memory.requestCache()));
     this.fileSourceRegistration = FileResourceCache.register(deps.files());
     WalWriter writer = new WalWriter(services.streaming(), services.tso(), retry);
-    this.readSteps = new ReadStepRunner(threads, usage, config.requests().maxOutputBytes());
+    this.readSteps =
+        new ReadStepRunner(threads, usage, config.requests().maxOutputBytes(), caches.version());
     ShardReader shardReader = new ShardReader(deps, readSteps);
     this.recall =
         new RecallSampler(

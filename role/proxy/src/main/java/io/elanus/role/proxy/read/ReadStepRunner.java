@@ -4,11 +4,14 @@ import io.elanus.base.loop.LoopThread;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.work.Execution;
 import io.elanus.base.work.FairPool;
+import io.elanus.engine.expr.parse.FilterExpressions;
 import io.elanus.engine.expr.parse.FilterSizeEstimator;
 import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.cache.ClusterVersionCache;
 import io.elanus.role.proxy.plan.OutputPlan;
 import io.elanus.role.proxy.reduce.RankedRows;
 import io.elanus.role.proxy.usage.UsageLedger;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.OutputLimit;
 import java.util.List;
@@ -32,15 +35,21 @@ public final class ReadStepRunner implements AutoCloseable {
 
   private final FairPool pool;
   private final long maxOutputBytes;
+  private final ClusterVersionCache version;
 
-  public ReadStepRunner(Threads threads, UsageLedger usage, long maxOutputBytes) {
+  public ReadStepRunner(
+      Threads threads, UsageLedger usage, long maxOutputBytes, ClusterVersionCache version) {
     this.pool =
         new FairPool(threads, "proxy/reduce", threads.cores(), QUEUE_CAPACITY)
             .metered(usage::recordTask);
     this.maxOutputBytes = maxOutputBytes;
+    this.version = version;
   }
 
-  /// Runs a step that parses `filters` and plans a request.
+  private record Planned<T>(T plan, boolean hasTolerance) {}
+
+  /// Runs a step that parses `filters` and plans a request. Fails with OPERATION_UNSUPPORTED if the
+  /// cluster version allows nodes that cannot parse them.
   public <T> CompletableFuture<T> plan(
       CallContext context, CachedCollection collection, List<String> filters, Supplier<T> step) {
     long bytes = 0;
@@ -58,7 +67,17 @@ public final class ReadStepRunner implements AutoCloseable {
         passes > 1
             && LoopThread.isCurrent()
             && passes * context.memory().bytes() > LoopThread.MAX_REQUEST_BYTES;
-    return run(context, collection.id(), bytes, !mayBeSlow && bytes <= INLINE_BYTES, step);
+    Supplier<Planned<T>> checked =
+        () ->
+            new Planned<>(
+                step.get(), filters.stream().anyMatch(FilterExpressions::hasToleranceOption));
+    return run(context, collection.id(), bytes, !mayBeSlow && bytes <= INLINE_BYTES, checked)
+        .thenCompose(planned ->
+            planned.hasTolerance
+                ? version
+                    .require(context, ClusterVersion.TYPOS, "text_match with fuzziness or prefix")
+                    .thenApply(_ -> planned.plan)
+                : CompletableFuture.completedFuture(planned.plan));
   }
 
   /// Runs a step that builds or applies an analyzer outside any collection.

@@ -13,6 +13,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.base.trace.Span;
 import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.cache.ClusterVersionCache;
 import io.elanus.role.proxy.cache.CollectionRoute;
 import io.elanus.role.proxy.cache.ReplicaSelector;
 import io.elanus.role.proxy.consistency.GuaranteeTs;
@@ -69,6 +70,11 @@ public final class ShardReader {
   /// Returns the runner for the CPU-bound steps of a read, such as planning and merging.
   public ReadStepRunner steps() {
     return steps;
+  }
+
+  /// Returns the cluster version, which limits what the shards may be asked.
+  public ClusterVersionCache version() {
+    return deps.caches().version();
   }
 
   /// Returns the limit for reads whose fields are returned to the client. Intermediate results are

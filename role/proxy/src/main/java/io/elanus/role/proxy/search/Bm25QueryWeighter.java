@@ -2,9 +2,11 @@ package io.elanus.role.proxy.search;
 
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.engine.index.vector.sparse.TermStatistics;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.read.ShardReader;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
@@ -24,6 +26,10 @@ import java.util.function.Supplier;
 ///
 /// Thread-safe.
 final class Bm25QueryWeighter {
+  /// `elanus search` and the console drop their default fuzziness if an error names its key.
+  private static final String FUZZY_SEARCH =
+      "a search with " + PropertyKeys.FUZZINESS + " or " + PropertyKeys.PREFIX;
+
   private final ShardReader shardReader;
 
   Bm25QueryWeighter(ShardReader shardReader) {
@@ -42,7 +48,10 @@ final class Bm25QueryWeighter {
           .thenApply(
               total -> plan.withBm25Weights(total.applyIdf(plan.queries()), total.averageLength()));
     }
-    return expand(context, collection, plan, guarantee, fuzzy)
+    return shardReader
+        .version()
+        .require(context, ClusterVersion.TYPOS, FUZZY_SEARCH)
+        .thenCompose(_ -> expand(context, collection, plan, guarantee, fuzzy))
         .thenCompose(found ->
             count(context, collection, plan, guarantee, found.termsToCount)
                 .thenCompose(total ->

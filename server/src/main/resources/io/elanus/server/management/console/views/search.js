@@ -68,15 +68,23 @@ function titleOf({question, mode, query}, collection, annsFields) {
   return `Hits for “${query.length > 100 ? `${query.slice(0, 100)}…` : query}”${{1: ', by keywords', 2: ', by meaning'}[type] ?? ''}`;
 }
 
+async function findHits(db, collection, annsFields, search) {
+  const call = searchRequest(db, collection, annsFields, search);
+  const {data, explain} = await api.call(call.route, {...call.request, explain: true});
+  const result = {call, explain, hits: data.map(withoutMarkup)};
+  return search.mode !== 'text' ? result : findMatches(db, collection, annsFields, search.query, result.hits)
+    .then(matches => ({...result, matches}), error => ({...result, hint: `Matches are not highlighted: ${error.message}`}));
+}
+
 /** While the search `isWaiting`, its fields are not known yet. */
 function Results({db, collection, search, annsFields, isWaiting, session}) {
   const state = useLoad(async () => {
     if (isWaiting) return undefined;
-    const call = searchRequest(db, collection, annsFields, search);
-    const {data, explain} = await api.call(call.route, {...call.request, explain: true});
-    const result = {call, explain, hits: data.map(withoutMarkup)};
-    return search.mode !== 'text' ? result : findMatches(db, collection, annsFields, search.query, result.hits)
-      .then(matches => ({...result, matches}), error => ({...result, hint: `Matches are not highlighted: ${error.message}`}));
+    // Below cluster version 13, the server refuses the default fuzziness. Only an administrator may ask for the version.
+    return findHits(db, collection, annsFields, search).catch(error => {
+      if (!error.message.includes(FUZZINESS)) throw error;
+      return findHits(db, {...collection, properties: [{key: FUZZINESS, value: '0'}]}, annsFields, search);
+    });
   }, [search.attempt, annsFields, isWaiting]);
   // The map stays in place from one search to the next, because its sample and projection are expensive.
   return html`
