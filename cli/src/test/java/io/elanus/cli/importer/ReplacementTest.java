@@ -41,9 +41,10 @@ class ReplacementTest {
     List<Parts> classified =
         List.of(
             new Parts(CollectionDefinition.class, "description indexes partitions", ""),
+            // The server passes the policies on when it swaps the collections.
             new Parts(
                 CollectionMeta.class,
-                "schema vchannels partitions options",
+                "schema vchannels partitions options policies",
                 "owner createdTs updateTs"),
             new Parts(CollectionMeta.Options.class, "consistency properties", ""),
             new Parts(

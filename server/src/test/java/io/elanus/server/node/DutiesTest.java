@@ -262,8 +262,8 @@ final class DutiesTest {
 
   @Test
   void problemsWithAndWithoutCauseShareOneMetric() {
-    FailureDetector.problemGauge(metrics.registry())
-        .register(List.of(MultiGauge.Row.of(Tags.of("subject", "the WAL", "state", "slow"), 1)));
+    MultiGauge gauge = FailureDetector.problemGauge(metrics.registry());
+    gauge.register(List.of(MultiGauge.Row.of(Tags.of("subject", "the WAL", "state", "slow"), 1)));
     monitor.setSpaceProblem(Optional.of(new HealthProblem("etcd", "full", "NOSPACE", "secret")));
     pass(/* seconds= */ 1);
 
@@ -272,6 +272,9 @@ final class DutiesTest {
         .contains(
             "elanus_health_problem{state=\"slow\",subject=\"the WAL\"} 1",
             "elanus_health_problem{cause=\"NOSPACE\",state=\"full\",subject=\"etcd\"} 1");
+    // This use also keeps the gauge reachable, to which the registry refers weakly.
+    gauge.register(List.of());
+    assertThat(scrape()).doesNotContain("state=\"slow\"").contains("cause=\"NOSPACE\"");
   }
 
   @Test
