@@ -347,7 +347,7 @@ class ImportedValuesTest {
           a.xml  | ISO-8859-2     | <?xml version="1.0" encoding="ISO-8859-2"?><a>Łódź
           a.html | windows-1250   | <meta charset=windows-1250>Łódź
           a.py   | windows-1250   | '# coding: cp1250/# Łódź'
-          a.md   | UTF-8          | <meta charset=windows-1250>Łódź
+          a.mdx  | UTF-8          | <meta charset=windows-1250>Łódź
           """)
   void readsTheEncodingThatAFileDeclares(String name, String encoding, String content)
       throws IOException {
