@@ -66,6 +66,7 @@ class ConnectionOptionsTest {
             List.of("restore", "--from", backup, "--collection", "films", "--as", "copy"),
             List.of("verify"),
             List.of("repair"),
+            List.of("update", "films", "id == 1", "{\"vector\": [2.5, 3.5]}"),
             List.of("drop", "films"),
             List.of("undrop", "films"),
             List.of("upgrade"),
