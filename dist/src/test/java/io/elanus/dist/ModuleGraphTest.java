@@ -88,7 +88,12 @@ class ModuleGraphTest {
               roleDependencies("engine/storage", "engine/log", "engine/segment", "common/upgrade")),
           Map.entry(
               "role/query",
-              roleDependencies("engine/storage", "engine/expr", "engine/index", "engine/segment")),
+              roleDependencies(
+                  "engine/storage",
+                  "engine/text",
+                  "engine/expr",
+                  "engine/index",
+                  "engine/segment")),
           Map.entry(
               "role/data",
               roleDependencies(
