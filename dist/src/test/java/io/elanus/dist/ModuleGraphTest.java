@@ -1,6 +1,5 @@
 package io.elanus.dist;
 
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -202,22 +201,6 @@ class ModuleGraphTest {
     }
   }
 
-  /// ICU is not in the core wheel or in elanus-embedded. The analyzers check for it before they use
-  /// these classes.
-  @Test
-  void onlyOptionalAnalyzersUseIcu() {
-    for (String module : MODULES.keySet()) {
-      noClasses()
-          .that()
-          .haveNameNotMatching(".*\\.(IcuTokenizer|PinyinFilter)(\\$.*)?")
-          .should()
-          .dependOnClassesThat()
-          .resideInAPackage("com.ibm.icu..")
-          .allowEmptyShould(true)
-          .check(classesOf(module));
-    }
-  }
-
   /// Counts a package and its subpackages as one. Otherwise `a` could use `b.c` while `b` uses `a`.
   @Test
   void subpackagesHideNoCycles() {
@@ -335,6 +318,10 @@ class ModuleGraphTest {
             Map.entry(
                 "org.locationtech", List.of("io.elanus.engine.expr", "io.elanus.common.ingest")),
             Map.entry("org.apache.lucene", List.of("io.elanus.engine.text")),
+            // ICU is optional, and only the analyzers check that it is installed.
+            Map.entry(
+                "com.ibm.icu",
+                List.of("io.elanus.engine.text.token", "io.elanus.engine.text.filter")),
             Map.entry("ai.onnxruntime", List.of("io.elanus.engine.model")),
             Map.entry("ai.djl", List.of("io.elanus.engine.model")),
             Map.entry("io.opentelemetry", List.of("io.elanus.dist.trace")));
