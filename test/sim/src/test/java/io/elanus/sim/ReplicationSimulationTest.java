@@ -41,6 +41,7 @@ class ReplicationSimulationTest {
 
   @Test
   @Tag("full")
+  @Tag("long")
   void aSeedAlwaysProducesTheSameRun() {
     long seed = SimRuns.firstSeed();
 
