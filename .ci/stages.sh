@@ -29,6 +29,17 @@ run_java_tests() {
   return "$code"
 }
 
+# Lists the test classes with the tag $1 for -Dtest, which saves a JVM for each module that has none.
+classes_tagged() { git grep -l --untracked "^ *@Tag(\"$1\")" -- '*.java' | sed 's|.*/||' | paste -sd , -; }
+
+# Keeps Maven from touching what the stage `java` has built, which other stages may be using. It would compile everything
+# again, because the phase `test` depends on the modules' directories, and `verify` on their jars.
+reuse_java_build() {
+  if grep -q '^java  *passed' "$results"; then
+    maven_options+=(-Dmaven.main.skip -Dprotoc.skip -Dmaven.resources.skip -Dmaven.compiler.useIncrementalCompilation=false)
+  fi
+}
+
 # Starts an empty standalone server on the default ports, with the given options.
 start_server() {
   export URI=http://127.0.0.1:19530
@@ -118,16 +129,26 @@ stage_analysis() {
   [[ $(./mvnw -B -Panalysis -pl base compile 2>&1) == *'reference not found'* ]] || fail "doclint has accepted a broken reference"
 }
 
-## All Java tests at their full size, with the simulations and mutations; shading
+## The Java tests at their full size, with the mutations; shading
 stage_java() {
+  local tags='!deadline & !compute & !long'
   prepare_server
   if [ -n "$LONG" ]; then
-    maven_options+=('-Dtest.tags=!deadline & !cloud')
+    tags='!deadline & !compute & !cloud'
   elif grep -q '^readme  *passed' "$results"; then
     python3 .ci/passed_tests.py "$work/readme-started" >"$work/passed-tests.txt"
     maven_options+=(-D{surefire,failsafe}.excludesFile="$work/passed-tests.txt")
   fi
-  run_java_tests java --fail-at-end verify
+  run_java_tests java -Dtest.tags="$tags" --fail-at-end verify
+}
+
+## The simulations and the slowest recall tests, which wait for nothing but the processor
+stage_compute() {
+  local tags=compute
+  [ -n "$LONG" ] || tags='compute & !long'
+  use_lowest_priority
+  reuse_java_build
+  run_java_tests compute -pl engine/index,test/sim -am -Dtest.tags="$tags" -Dtest="$(classes_tagged compute)" test
 }
 
 ## pymilvus, milvus-cli, LangChain4j, Spring AI and the Node.js SDK
@@ -206,9 +227,8 @@ stage_deadlines() {
   local tags=deadline
   prepare_server
   [ -n "$LONG" ] || tags='deadline & !long'
-  # Naming the classes saves a JVM for each module that has none.
-  classes=$(git grep -l --untracked '^ *@Tag("deadline")' -- '*.java' | sed 's|.*/||' | paste -sd , -)
-  run_java_tests deadlines -T1 -DforkCount=1 -Dtest.tags="$tags" -Dtest="$classes" test
+  reuse_java_build
+  run_java_tests deadlines -T1 -DforkCount=1 -Dtest.tags="$tags" -Dtest="$(classes_tagged deadline)" test
   use_quick_compiler
   if [ -n "$LONG" ]; then install_kafka; fi # For the alerts of a cluster.
   run_pytest 3 -m deadline test/cluster test/features test/operations

@@ -11,6 +11,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// Runs the scripts of [OutageSimulation]. [SimRuns] chooses the seeds.
 @Tag("full")
+@Tag("compute")
 class OutageSimulationTest {
   static LongStream seeds() {
     return SimRuns.seeds(1, 8);

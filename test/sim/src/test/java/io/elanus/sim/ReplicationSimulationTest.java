@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
+@Tag("compute")
 class ReplicationSimulationTest {
   static LongStream seeds() {
     return SimRuns.randomSeeds(1, 3);

@@ -10,6 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Runs simulated clusters and standalone servers under faults. [SimRuns] chooses the seeds.
+@Tag("compute")
 class SimulationTest {
   static LongStream seeds() {
     return SimRuns.randomSeeds(3, 6);

@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Compares AUTOINDEX and the graph indexes with brute force on [HostileVectors], population by
 /// population. `-Delanus.seed` selects other data.
+@Tag("compute")
 class HostileRecallProperties {
   private static final long SEED = Long.getLong("elanus.seed", 1);
 

@@ -32,6 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Tests that the named index types meet a recall target with parameters that are far too small.
+@Tag("compute")
 class RecallTargetTest {
   private static final int K = 10;
   private static final int QUERIES = 50;

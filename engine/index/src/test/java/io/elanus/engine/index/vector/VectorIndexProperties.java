@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 ///
 /// Each data set is split into the indexed rows (`base`) and a few trailing rows that serve as
 /// queries.
+@Tag("compute")
 class VectorIndexProperties {
   private static final List<MetricType> METRICS =
       List.of(MetricType.L2, MetricType.IP, MetricType.COSINE);
