@@ -118,7 +118,7 @@ def test_searches_match_the_model_across_an_upgrade_a_crash_a_merge_and_copies(t
             model.check_until_shared(restored)
         with standalone(tmp_path / "west", *SETTINGS, WEST, environment=simd_environment()) as secondary:
             server.run("replication", "add", "--target", secondary.uri)
-            model.grow(server, BATCH)
+            model.grow(server, STEP // 2)  # A segment of fewer than 16,384 rows would keep its own lists.
             await_replication(server, secondary)
             model.check_until_shared(secondary)
 
