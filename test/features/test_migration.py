@@ -540,7 +540,6 @@ def test_a_null_beside_a_default_stays_null(source, server):
     assert [row["updated"] for row in contents(server, name)["_default"]] == [1, None, 7]
 
 
-@pytest.mark.long
 def test_a_page_may_exceed_its_limit_and_the_size_of_a_request(source, server):
     def from_20_segments(query):
         limit = next(each for each in query.query_params if each.key == "limit")

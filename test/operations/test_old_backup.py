@@ -3,15 +3,12 @@ import base64
 import json
 import zipfile
 
-import pytest
-
 from harness import ROOT, rest
 from harness.server import standalone
 
 GOLDEN = ROOT / "test/it/src/test/golden/version-4"
 
 
-@pytest.mark.long
 def test_backup_of_an_earlier_format_is_restored_and_not_changed(tmp_path):
     backups = tmp_path / "backups"
     with zipfile.ZipFile(GOLDEN / "backup.zip") as archive:
