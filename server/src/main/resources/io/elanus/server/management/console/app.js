@@ -1,6 +1,7 @@
-// The entry point: login, navigation and routing. The route is the URL's fragment, as in #/collection?db=default&name=docs.
+// The entry point: the login, and the frame around the views.
 
 import * as api from './api.js';
+import {useRoute} from './navigation.js';
 import {Alert, Empty, Field, html, link, useEffect, useLoad, useRef, useState} from './ui.js';
 import {ApiDocs} from './views/api-docs.js';
 import {Broadcasts} from './views/broadcasts.js';
@@ -26,18 +27,6 @@ const VIEWS = new Map(Object.entries({
   broadcasts: {title: 'Broadcasts', component: Broadcasts, needs: 'monitor'},
   channels: {title: 'Channels', component: Channels, needs: 'monitor'},
 }));
-
-function useRoute() {
-  const [hash, setHash] = useState(location.hash);
-  useEffect(() => {
-    const update = () => setHash(location.hash);
-    addEventListener('hashchange', update);
-    update();
-    return () => removeEventListener('hashchange', update);
-  }, []);
-  const [, name, query] = /^#?\/?([^?]*)\??(.*)$/s.exec(hash);
-  return {name, params: Object.fromEntries(new URLSearchParams(query))};
-}
 
 /** Returns why the user cannot open a view, or null. */
 function obstacle(view, session) {
