@@ -138,6 +138,6 @@ def expect_outcomes(page: Page, *outcomes: str) -> None:
 
 def expect_problems(page: Page, problems: dict[int | str, str]) -> None:
     """Checks the table of bad lines against a dictionary from lines to a part of their problem."""
-    table = page.get_by_role("dialog").locator("tbody")
+    table = page.get_by_role("dialog").locator(".problems tbody")
     expect(table.locator("td:first-child")).to_have_text([str(line) for line in problems])
     expect(table.locator("td:last-child")).to_contain_text(list(problems.values()))

@@ -1,7 +1,7 @@
 // Sends the rows of a file in batches, and knows what has become of each.
 
 import * as api from './api.js';
-import {MAX_REQUEST_BYTES} from './files.js';
+import {MAX_REQUEST_BYTES} from './rows.js';
 
 // A model must embed a batch of long texts within the timeout of a request.
 const BATCH_ROWS = 500, EMBEDDED_BATCH_ROWS = 25;

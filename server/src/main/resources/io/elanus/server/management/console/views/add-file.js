@@ -1,10 +1,14 @@
 // The dialog that adds the rows of a file to a collection, and reports what has become of each line.
 
 import {Dialog} from '../actions.js';
-import {ENCODINGS, matchColumns, readTable, toRows} from '../files.js';
+import {examine, planColumns} from '../columns.js';
+import {ENCODINGS, isCsvFile} from '../files.js';
 import {ModelOffer, localModelOf, useModel} from '../models.js';
-import {Alert, Field, PagedTable, Progress, Select, html, number, useEffect, useLoad, useState} from '../ui.js';
+import {useLeaveQuestion} from '../navigation.js';
+import {toRows} from '../rows.js';
+import {Alert, Field, PagedTable, Progress, html, number, useEffect, useLoad, useState} from '../ui.js';
 import {Upload} from '../upload.js';
+import {Columns, ReadOptions, ShapeOptions} from './file-options.js';
 
 const MAX_SHOWN_RANGES = 12;
 const OUTCOMES = [
@@ -38,37 +42,30 @@ const Outcomes = ({rows, countOf}) => html`
       <li><strong>${title}:</strong> ${rowCount(countOf(states))}${countOf(states) > 0 && html`, <${Lines} rows=${rows} states=${states} />`}</li>`)}
   </ul>`;
 
-function Columns({match: {missing, others, dynamic, problem}, sources, isLocked, onChange}) {
-  const choose = (name, column) => onChange(new Map([...[...sources].filter(([, each]) => each !== column), [name, column]]));
-  return html`
-    ${missing.length > 0 && others.length > 0 && html`
-      <fieldset class="toolbar" disabled=${isLocked}>
-        ${missing.map(name => html`
-          <${Select} label="Column for ${name}" value=${sources.get(name) ?? ''} options=${['', ...others]} onChange=${column => choose(name, column)} />`)}
-      </fieldset>`}
-    <${Alert} error=${problem && new Error(problem)} />
-    ${!problem && dynamic.length > 0 && html`<small>These columns are not fields, and become dynamic keys: ${dynamic.join(', ').slice(0, 500)}</small>`}`;
-}
-
 export function AddFile({db, collection, session, onClose}) {
-  const [{file, encoding, sources, version}, setChoice] = useState({encoding: ENCODINGS[0], sources: new Map(), version: 0});
+  const [{file, options, version}, setSource] = useState({options: {encoding: ENCODINGS[0]}, version: 0});
+  const [choices, setChoices] = useState(new Map());
   const [{phase, error}, setRun] = useState({phase: 'new'});
   const [, setChanges] = useState(0);
   const model = useModel(localModelOf(collection).request);
-  const read = useLoad(async () => (file ? readTable(file, encoding) : null), [version]), table = read.data;
-  const {match, upload} = preactHooks.useMemo(() => {
+  const read = useLoad(async () => (file ? examine(db, collection, file, options) : null), [version]), table = read.data;
+  const {plan, upload} = preactHooks.useMemo(() => {
     if (!table) return {};
-    const columns = matchColumns(table, collection, sources);
+    const planned = planColumns(table, collection, choices);
     const redraw = () => setChanges(changes => changes + 1);
-    return {match: columns, upload: columns.problem ? null : new Upload(db, collection, toRows(table, collection, sources), redraw)};
-  }, [table, sources]);
+    return {plan: planned, upload: planned.problem ? null : new Upload(db, collection, toRows(table, collection, planned.columns), redraw)};
+  }, [table, choices]);
+  const isNew = phase === 'new', isRunning = ['running', 'stopping'].includes(phase);
   useEffect(() => () => upload?.stop(), [upload]);
-  const choose = changes => {
-    setChoice({file, encoding, sources: new Map(), version: version + 1, ...changes});
+  useLeaveQuestion(isRunning && 'Stop the upload and leave? The rows that have been sent remain stored.');
+  // No choice carries over to another file, whose values it could change.
+  const chooseFile = next => {
+    setSource({file: next, options: {encoding: ENCODINGS[0]}, version: version + 1});
+    setChoices(new Map());
     setRun({phase: 'new'});
   };
-  const start = event => {
-    event.preventDefault();
+  const setOptions = changes => setSource({file, options: {...options, ...changes}, version: version + 1});
+  const start = () => {
     setRun({phase: 'running'});
     upload.run().then(() => setRun({phase: 'ended'}), failure => setRun({phase: 'ended', error: failure}))
       .then(() => dispatchEvent(new Event('action-done')));
@@ -79,24 +76,22 @@ export function AddFile({db, collection, session, onClose}) {
   };
   const rows = upload?.rows ?? [], countOf = states => rows.reduce((count, row) => count + states.includes(row.state), 0);
   const suppliedKey = collection.fields.find(field => field.autoId && table?.columns.includes(field.name));
-  const isRunning = ['running', 'stopping'].includes(phase), problems = rows.filter(row => row.problem);
+  const problems = rows.filter(row => row.problem);
   const valid = rows.length - countOf(['invalid']), unsent = countOf(['pending', 'unknown']), remaining = unsent + countOf(['rejected']);
   return html`
-    <${Dialog} title="Add the rows of a file" isWide isLocked=${isRunning} onSubmit=${start} onClose=${onClose}>${close => html`
+    <${Dialog} title="Add the rows of a file" isWide isLocked=${isRunning} onSubmit=${event => event.preventDefault()} onClose=${onClose}>${close => html`
       <fieldset class="toolbar" disabled=${isRunning}>
         <${Field} label="CSV with a header, or JSON Lines" wide>
           <input type="file" accept=".csv,.tsv,.jsonl,.ndjson,.json" onClick=${event => void (event.target.value = '')}
-                 onChange=${event => choose({file: event.target.files[0]})} />
+                 onChange=${event => chooseFile(event.target.files[0])} />
         <//>
-        <fieldset disabled=${phase !== 'new'}>
-          <${Select} label="Encoding" value=${encoding} options=${ENCODINGS} onChange=${next => choose({encoding: next})} />
-        </fieldset>
       </fieldset>
+      ${file && isNew && html`<${ReadOptions} isCsv=${isCsvFile(file)} options=${options} onChange=${setOptions} />`}
       <${ModelOffer} model=${model} session=${session}>Rows cannot be added until the model that embeds them is installed.<//>
       <${Alert} error=${read.error} />
-      ${match && html`<${Columns} match=${match} sources=${sources} isLocked=${phase !== 'new'}
-                                  onChange=${next => setChoice({file, encoding, version, sources: next})} />`}
-      ${upload && phase === 'new' && html`
+      ${file && !table && !read.error && html`<p class="muted" role="status">Reading the file…</p>`}
+      ${plan && isNew && html`<${Columns} table=${table} plan=${plan} problems=${problems} choices=${choices} onChange=${setChoices} />`}
+      ${upload && isNew && html`
         <p role="status">
           ${file.name} has ${rowCount(rows.length)}${problems.length > 0 && `, of which ${number(problems.length)} cannot be stored`}. Nothing is stored yet.
           ${valid > 0 && !upload.hasKeys && ' This collection generates its primary keys, so a file that is added twice is stored twice.'}
@@ -107,12 +102,14 @@ export function AddFile({db, collection, session, onClose}) {
       <${Alert} error=${error} />
       ${phase === 'ended' && html`<${Outcomes} rows=${rows} countOf=${countOf} />`}
       ${problems.length > 0 && html`<div class="problems"><${PagedTable} rows=${problems} columns=${[['Line', span, 'key'], ['Problem', row => row.problem]]} /></div>`}
+      ${isNew && html`<${ShapeOptions} problems=${table?.records ?? [read.error ?? {}]} options=${options} onChange=${setOptions} />`}
       <div class="buttons">
         ${isRunning
           ? html`<button key="stop" type="button" disabled=${phase === 'stopping'} onClick=${stop}>Stop</button>`
-          : html`<button key="close" type="button" onClick=${close}>${phase === 'new' ? 'Cancel' : 'Close'}</button>`}
+          : html`<button key="close" type="button" onClick=${close}>${isNew ? 'Cancel' : 'Close'}</button>`}
         ${(phase !== 'ended' || remaining > 0) && html`
-          <button key="add" class=${phase === 'ended' && unsent === 0 ? '' : 'primary'} disabled=${isRunning || remaining === 0 || model.isMissing || model.isPending}>
+          <button key="add" type="button" class=${phase === 'ended' && unsent === 0 ? '' : 'primary'} onClick=${start}
+                  disabled=${isRunning || remaining === 0 || model.isMissing || model.isPending}>
             ${phase === 'ended' ? `${unsent > 0 ? 'Continue with' : 'Retry'} ${rowCount(remaining)}` : `Add ${upload ? rowCount(valid) : 'rows'}`}
           </button>`}
       </div>`}
