@@ -19,7 +19,8 @@ from pymilvus import (
 )
 from pymilvus.function_chain import col, fn
 
-from harness.server import standalone
+from harness import CallFailed
+from harness.server import Server, standalone
 
 NAME = "products"
 QUERY = [1.0, 0.0]
@@ -98,6 +99,34 @@ def test_typos_and_prefixes_are_found_and_marked(client):
     for hits in (client.search(NAME, ["lapm r"], anns_field="sparse", search_params=params, limit=300, highlighter=highlighter),
                  client.hybrid_search(NAME, [request], RRFRanker(), limit=300, highlighter=highlighter)):
         assert {hit["id"]: hit["highlight"]["text"]["fragments"] for hit in hits[0]} == expected
+
+
+def test_highlight_query_takes_the_tolerance_of_text_match(client: MilvusClient) -> None:
+    def fragments(**tolerance: object) -> set[str]:
+        query = {"type": "TextMatch", "field": "text", "text": "bleu la", **tolerance}
+        highlighter = LexicalHighlighter(highlight_query=[query], pre_tags=["["], post_tags=["]"], fragment_offset=200)
+        hits = client.search(NAME, [QUERY], 'text == "blue lamp"', anns_field="dense", highlighter=highlighter)[0]
+        return {fragment for hit in hits for fragment in hit["highlight"]["text"]["fragments"]}
+
+    assert fragments(fuzziness=1) == {"[blue] lamp"}
+    assert fragments(fuzziness="auto", prefix=True) == {"[blue] [lamp]"}
+    assert fragments() == set()
+    with pytest.raises(MilvusException, match="0, 1, 2 or auto"):
+        fragments(fuzziness=3)
+
+
+@pytest.mark.parametrize("condition", ["", "price < 9000"])
+def test_typos_keep_their_scores_on_the_pages_of_a_legacy_iterator(client: MilvusClient, condition: str) -> None:
+    """It continues below the last score, and excludes the returned rows with that score by their keys."""
+    def scores(*conditions: str) -> dict[int, float]:
+        hits = client.search(NAME, ["kitc"], " and ".join(filter(None, conditions)), anns_field="sparse", limit=300, iterator="True",
+                             search_params={"elanus.fuzziness": 2})[0]
+        return {hit["id"]: hit["distance"] for hit in hits}
+
+    first = scores(condition)
+    returned = [key for key in first if "kite" in ROWS[key]["text"]]
+    rest = {key: score for key, score in first.items() if key not in returned}
+    assert rest and scores(condition, f"id not in {returned}") == rest
 
 
 def test_hybrid_search_marks_the_terms_of_all_text_searches(client):
@@ -245,6 +274,26 @@ def test_chain_over_rest(server, client):
     for hits in (server.rest("entities/search", **page, **search, functionChains=[{"stage": stage, "ops": ops}]),
                  server.rest("entities/hybrid_search", **page, search=[search], functionChains=merged)):
         assert [(hit["distance"], int(hit["id"])) for hit in hits] == expected
+
+
+@pytest.mark.parametrize("op", [
+    {"op": "sort", "inputs": ["price"], "desc": True},
+    {"op": "map", "outputs": ["x"], "expr": {"name": "num_combine", "args": [{"column": "price"}, {"column": "shop"}], "mode": "sum"}},
+])
+def test_rest_rejects_a_parameter_of_a_chain_outside_params(server: Server, op: dict) -> None:
+    with pytest.raises(CallFailed, match="belongs in params"):
+        server.rest("entities/search", collectionName=NAME, data=[QUERY], annsField="dense",
+                    functionChains=[{"stage": "FunctionChainStageL2Rerank", "ops": [op]}])
+
+
+def test_candidates_have_one_value_or_null(server: Server, client: MilvusClient) -> None:
+    def count(outer: int | None, inner: int | None) -> int:
+        params = {"elanus.candidates": outer, "params": {"elanus.candidates": inner}}
+        return len(server.rest("entities/search", collectionName=NAME, data=[QUERY], annsField="dense", limit=5, searchParams=params))
+
+    assert [count(2, 2), count(2, None), count(None, 3), count(None, None)] == [2, 2, 3, 5]
+    with pytest.raises(CallFailed, match="differs inside and outside params"):
+        count(2, 3)
 
 
 @pytest.mark.parametrize(("options", "message"), [

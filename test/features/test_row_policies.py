@@ -5,7 +5,7 @@ import random
 import threading
 
 import pytest
-from pymilvus import AnnSearchRequest, DataType, MilvusClient, MilvusException, RRFRanker
+from pymilvus import AnnSearchRequest, DataType, Function, FunctionType, LexicalHighlighter, MilvusClient, MilvusException, RRFRanker
 
 from harness import LONG, SEED
 from harness.replication.servers import Servers, retry_until, start_all
@@ -311,6 +311,52 @@ def test_sampling_templates_aggregates_the_past_and_explain_stay_within_the_poli
         "us",
         "steps",
     }
+
+
+def test_typos_prefixes_highlights_and_facets_reveal_no_word_of_other_rows(client: MilvusClient) -> None:
+    schema = client.create_schema()
+    schema.add_field("id", DataType.INT64, is_primary=True)
+    schema.add_field("tenant", DataType.VARCHAR, max_length=64)
+    schema.add_field("text", DataType.VARCHAR, max_length=64, enable_analyzer=True, enable_match=True)
+    schema.add_field("tags", DataType.ARRAY, element_type=DataType.VARCHAR, max_capacity=2, max_length=64)
+    schema.add_field("sparse", DataType.SPARSE_FLOAT_VECTOR)
+    schema.add_function(Function("bm25", FunctionType.BM25, ["text"], ["sparse"]))
+    indexes = client.prepare_index_params()
+    indexes.add_index("sparse", "SPARSE_INVERTED_INDEX", metric_type="BM25")
+    client.create_collection("words", schema=schema, index_params=indexes, num_shards=2, consistency_level="Strong",
+                             properties={"rls.enabled": "true", "elanus.fuzziness": "1", "elanus.prefix": "true"})
+    own_rows_only(client, "words")
+    ann = {"rls_principal": "ann"}
+    queries = ["secret", "sec", "merger", "mergr", "merg"]
+    marks = {"highlighter": LexicalHighlighter(pre_tags=["["], post_tags=["]"], highlight_search_text=True, fragment_offset=64)}
+
+    def write(tenant: str, keys: range, text: str) -> None:
+        client.upsert("words", [{"id": key, "tenant": tenant, "text": text, "tags": text.split()} for key in keys], rls_principal=tenant)
+
+    def scores() -> list[float]:
+        """Checks everything else that Ann gets."""
+        hybrid = [AnnSearchRequest(queries, "sparse", {}, KEYS)]
+        results = [client.search("words", queries, **marks, **ann),
+                   client.search("words", queries, "id not in [99]", iterator="True", **marks, **ann),
+                   client.hybrid_search("words", hybrid, RRFRanker(), **marks, **ann)]
+        for result in results:
+            assert [{hit["id"]: hit["highlight"]["text"]["fragments"][0] for hit in hits} for hits in result] == [
+                {0: "open [secrets]"}, {0: "open [secrets]", 1: "mercer [section]"}, {1: "[mercer] section"}, {}, {}]
+        for query, tags in [("sec", ["mercer", "open", "secrets", "section"]), ("merg", [])]:
+            groups = client.query("words", f'text_match(text, "{query}", fuzziness=1, prefix=true)', group_by_fields=["tags"],
+                                  output_fields=["tags", "count(*)"], limit=KEYS, **ann)
+            assert {group["tags"]: group["count(*)"] for group in groups} == dict.fromkeys(tags, 1)
+        return [hit["distance"] for result in results for hits in result for hit in hits]
+
+    write("ann", range(1), "open secrets")
+    write("bob", range(2, 20), "other words")
+    write("ann", range(1, 2), "mercer section")
+    expected = pytest.approx(scores())
+    # If these words counted, they would be the best terms of the queries, and lower the weights of Ann's.
+    write("bob", range(2, 20), "secret merger")
+    assert scores() == expected
+    client.flush("words")
+    assert scores() == expected
 
 
 @pytest.mark.parametrize("on_conflict", ["replace", "allow", "skip"])

@@ -13,6 +13,7 @@ import io.elanus.role.proxy.api.FunctionChain;
 import io.elanus.role.proxy.api.FunctionScore;
 import io.elanus.role.proxy.api.SearchRequest;
 import io.elanus.role.proxy.validation.UnsupportedFeature;
+import io.elanus.wire.meta.OptionKeys;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -67,7 +68,7 @@ public final class RestSearchParams {
   private static void put(Map<String, String> out, ObjectNode inner, ObjectNode json, String key) {
     JsonNode value = json.get(key);
     if (key.equals("params")) {
-      inner.setAll(JsonMembers.getObjectOrEmpty(json, key));
+      JsonMembers.getObjectOrEmpty(json, key).forEachEntry((name, each) -> set(inner, name, each));
     } else if (key.equals("metricType")) {
       out.put(IndexParamKeys.METRIC_TYPE, JsonMembers.asString(value));
     } else if (key.equals("ignoreGrowing")) {
@@ -75,7 +76,17 @@ public final class RestSearchParams {
     } else if (TOP_LEVEL_KEYS.contains(key)) {
       out.put(key, JsonMembers.asString(value));
     } else {
+      set(inner, key, value);
+    }
+  }
+
+  /// The last value of a Milvus parameter wins. An option of Elanus must have only one, as in gRPC.
+  private static void set(ObjectNode inner, String key, JsonNode value) {
+    if (!OptionKeys.isOwnKey(key) || !inner.hasNonNull(key)) {
       inner.set(key, value);
+    } else if (!value.isNull()
+        && !JsonMembers.asString(value).equals(JsonMembers.asString(inner.get(key)))) {
+      throw DbException.invalid(key + " differs inside and outside params");
     }
   }
 
@@ -110,7 +121,7 @@ public final class RestSearchParams {
         expr == null ? null : readCall(expr),
         JsonMembers.getStrings(op, "inputs"),
         JsonMembers.getStrings(op, "outputs"),
-        readChainParams(op));
+        readChainParams(op, List.of("op", "expr", "inputs", "outputs")));
   }
 
   private static FunctionChain.Call readCall(ObjectNode expr) {
@@ -128,10 +139,19 @@ public final class RestSearchParams {
         JsonMembers.requireString(expr, "name"),
         columns,
         columns.size() < arguments.size(),
-        readChainParams(expr));
+        readChainParams(expr, List.of("name", "args")));
   }
 
-  private static Map<String, JsonNode> readChainParams(JsonNode object) {
+  /// Reads the `params` of an operator or function that may also have `members`. Any other member
+  /// is rejected, because a misplaced parameter would silently have its default.
+  private static Map<String, JsonNode> readChainParams(JsonNode object, List<String> members) {
+    for (String name : object.propertyNames()) {
+      if (object.hasNonNull(name) && !name.equals("params") && !members.contains(name)) {
+        throw DbException.invalid(
+            "functionChains: member \"%s\" is not one of %s; a parameter belongs in params"
+                .formatted(name, members));
+      }
+    }
     Map<String, JsonNode> params = new TreeMap<>();
     JsonMembers.getObjectOrEmpty(object, "params").forEachEntry(params::put);
     return params;

@@ -1,6 +1,8 @@
 package io.elanus.role.proxy.plan;
 
 import io.elanus.engine.expr.tree.Expr;
+import io.elanus.engine.expr.tree.FilterFormatter;
+import java.util.List;
 
 /// A parsed and type-checked filter.
 ///
@@ -13,5 +15,20 @@ public record FilterPlan(Expr expr, String text) {
   /// not bounded by the text.
   public FilterPlan textOnly() {
     return new FilterPlan(Expr.TRUE, text);
+  }
+
+  /// Returns the text without the conjuncts that exclude a list of primary keys.
+  public String textWithoutExcludedKeys() {
+    if (RowRules.conjuncts(expr).noneMatch(FilterPlan::excludesKeys)) {
+      return text;
+    }
+    List<Expr> rest = RowRules.conjuncts(expr).filter(each -> !excludesKeys(each)).toList();
+    return rest.isEmpty()
+        ? ""
+        : FilterFormatter.of(rest.size() == 1 ? rest.getFirst() : new Expr.And(rest));
+  }
+
+  private static boolean excludesKeys(Expr condition) {
+    return condition instanceof Expr.Not(Expr.In keys) && keys.field().field().isPrimaryKey();
   }
 }

@@ -48,8 +48,8 @@ public final class Fusion {
     }
   }
 
-  /// What a search contributes to the fused score. A normalized score is in the range from 0 to 1,
-  /// in which larger is better.
+  /// The ways to convert a search's hit to its share of the fused score. Normalized scores range
+  /// from 0 to 1, and larger is better.
   public enum Scale {
     /// `1 / (k + rank)`, with ranks starting at 1. See Cormack, Clarke and Büttcher, "Reciprocal
     /// Rank Fusion outperforms Condorcet and individual Rank Learning Methods", SIGIR 2009.

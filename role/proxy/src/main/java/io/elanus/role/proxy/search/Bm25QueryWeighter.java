@@ -77,6 +77,13 @@ final class Bm25QueryWeighter {
         Objects.requireNonNull(collection.functions().of(plan.field())).inputs().stream()
             .map(FieldSchema::id)
             .toList();
+    // A legacy iterator excludes some returned rows from its next page by their keys. If that
+    // changed the weights, the other rows would cross the score at which the page starts.
+    // ShardReader restores a row policy of the same form.
+    String filter =
+        options.iterating() && plan.iterator() == null
+            ? plan.filter().textWithoutExcludedKeys()
+            : plan.filter().text();
     return shardReader
         .readAll(
             context,
@@ -90,7 +97,7 @@ final class Bm25QueryWeighter {
                         options.partitions(),
                         options.ignoreGrowing()),
                     guarantee,
-                    plan.filter().text(),
+                    filter,
                     plan.field().id(),
                     inputs,
                     fuzzy.fuzzyWords()))

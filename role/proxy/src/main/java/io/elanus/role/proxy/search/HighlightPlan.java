@@ -151,8 +151,11 @@ final class HighlightPlan {
             "unmarshal highlight queries failed: invalid highlight query type: "
                 + text(query, "type"));
       }
+      Tolerance tolerance =
+          ToleranceParams.ofHighlightQuery(
+              Objects.requireNonNull(JsonText.members(query.toString())));
       highlighted.commonTerms.addAll(
-          terms(highlighted.analyzer.defaultAnalyzer(), text(query, "text"), Tolerance.NONE));
+          terms(highlighted.analyzer.defaultAnalyzer(), text(query, "text"), tolerance));
     }
     return new HighlightPlan(highlighter, List.copyOf(fields.values()));
   }

@@ -87,10 +87,8 @@ record Ranking(
     // The test spares other searches the parsing.
     Map<String, String> inner =
         json.contains(PropertyKeys.CANDIDATES) ? JsonText.members(json) : null;
-    String nested = inner == null ? null : inner.get(PropertyKeys.CANDIDATES);
-    return nested == null
-        ? RequestParams.getString(params, PropertyKeys.CANDIDATES)
-        : JsonText.unquote(nested);
+    return new SearchParameter<String>(PropertyKeys.CANDIDATES, "an integer", text -> text)
+        .read(params, inner == null ? Map.of() : inner, /* defaultValue= */ "");
   }
 
   /// Parses the value of `elanus.candidates`. Returns 0 if it is empty.

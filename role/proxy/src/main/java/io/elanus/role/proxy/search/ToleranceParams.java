@@ -10,8 +10,6 @@ import io.elanus.engine.text.fuzzy.Tolerance.Fuzziness;
 import io.elanus.role.proxy.cache.CachedCollection;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /// Reads `elanus.fuzziness` and `elanus.prefix`. A search may set them inside or outside its
 /// `params`, and otherwise takes the properties of the collection.
@@ -41,31 +39,23 @@ final class ToleranceParams {
   private static Tolerance resolve(
       Tolerance defaults, Map<String, String> outer, Map<String, String> inner) {
     return new Tolerance(
-        new Parameter<>(FUZZINESS, Fuzziness.VALUES, Fuzziness::parse)
-            .read(outer, inner, defaults.fuzziness()),
-        new Parameter<>(PREFIX, "true or false", Booleans::parse)
-            .read(outer, inner, defaults.prefix()));
+        fuzziness(FUZZINESS).read(outer, inner, defaults.fuzziness()),
+        prefix(PREFIX).read(outer, inner, defaults.prefix()));
   }
 
-  private record Parameter<T>(String key, String values, Function<String, @Nullable T> parser) {
-    T read(Map<String, String> outer, Map<String, String> inner, T defaultValue) {
-      T first = parse(outer.get(key));
-      T second = parse(inner.get(key));
-      if (first != null && second != null && !first.equals(second)) {
-        throw DbException.invalid(key + " differs inside and outside params");
-      }
-      return first != null ? first : Objects.requireNonNullElse(second, defaultValue);
-    }
+  /// Returns the tolerance of an entry of `highlight_query`, whose `members` are named like the
+  /// arguments of `text_match`. Throws PARAMETER_INVALID for an invalid one.
+  static Tolerance ofHighlightQuery(Map<String, String> members) {
+    return new Tolerance(
+        fuzziness("fuzziness").read(members, Map.of(), Fuzziness.ZERO),
+        prefix("prefix").read(members, Map.of(), /* defaultValue= */ false));
+  }
 
-    private @Nullable T parse(@Nullable String text) {
-      if (text == null || text.isEmpty() || text.equals("null") || text.equals("None")) {
-        return null;
-      }
-      T value = parser.apply(text.replace("\"", ""));
-      if (value == null) {
-        throw DbException.invalid(key + " is invalid", values, text);
-      }
-      return value;
-    }
+  private static SearchParameter<Fuzziness> fuzziness(String key) {
+    return new SearchParameter<>(key, Fuzziness.VALUES, Fuzziness::parse);
+  }
+
+  private static SearchParameter<Boolean> prefix(String key) {
+    return new SearchParameter<>(key, "true or false", Booleans::parse);
   }
 }
