@@ -24,6 +24,9 @@ public final class FailureCause {
               "access denied"),
           new Phrase("policy ?violation", "the broker's policy forbids it"),
           new Phrase("read-only file system", "read-only file system"),
+          new Phrase(
+              "nested under an object|(is|not) a directory",
+              "a file and a directory have the same path"),
           new Phrase("the bucket is missing", "the bucket is missing"),
           new Phrase("not respond|timed out|timeout|unable to execute http", "no response"));
 

@@ -52,6 +52,18 @@ final class DutyTest {
   }
 
   @Test
+  void namesAFileInThePlaceOfADirectory() {
+    var conflict =
+        DbException.invalid("object key a/b is a directory or is nested under an object");
+    duty.end("a", conflict);
+    now = now.plusSeconds(30);
+    duty.end("a", conflict);
+
+    assertThat(problem())
+        .contains("garbage collection is failing: a file and a directory have the same path");
+  }
+
+  @Test
   void successOfOneTaskDoesNotHideTheRejectionsOfOthers() {
     for (int task = 0; task < 10; task++) {
       assertThat(problem()).isEmpty();
