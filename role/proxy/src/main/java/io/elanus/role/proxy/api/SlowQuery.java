@@ -8,7 +8,8 @@ package io.elanus.role.proxy.api;
 /// @param operation the name of the RPC
 /// @param target what it read or wrote
 /// @param tookMs its latency
-/// @param waitedMs the longest time for which one of its shards waited for the guarantee timestamp
+/// @param waitedMs the longest time for which one of its shards waited for the guarantee timestamp.
+///   A failed read reports no wait, so this is `tookMs` if the wait timed out, and otherwise 0.
 /// @param error the reason for its failure, or empty
 public record SlowQuery(
     long timeMs,
@@ -19,6 +20,13 @@ public record SlowQuery(
     long tookMs,
     long waitedMs,
     String error) {
+  public SlowQuery {
+    // Only its message tells this timeout from others, if another process has sent it.
+    if (error.startsWith("guarantee ") && error.contains(" not reached")) {
+      waitedMs = tookMs;
+    }
+  }
+
   /// The `collection` of a request in `database`, the beginning of its `filter`, and its number of
   /// query vectors `nq`, which is 1 for a query and 0 for a write.
   public record Target(String database, String collection, String filter, int nq) {}
