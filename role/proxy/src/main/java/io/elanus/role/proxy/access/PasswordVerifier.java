@@ -59,6 +59,9 @@ final class PasswordVerifier implements AutoCloseable {
   private record Check(
       Source source, long queuedNanos, Supplier<Boolean> work, CompletableFuture<Boolean> result) {}
 
+  private record RootHash(String hash, boolean isPublic) {}
+
+  private volatile @Nullable RootHash lastRootHash;
   private final Clock clock;
 
   @GuardedBy("this")
@@ -115,11 +118,22 @@ final class PasswordVerifier implements AutoCloseable {
         .submit(/* expectedBytes= */ 0, () -> Bcrypt.hash(password, Bcrypt.COST));
   }
 
-  /// Returns whether `hash` is that of root's default password.
+  /// Returns whether `hash` is that of root's default password. The answer is cached, because an
+  /// open console asks every few seconds.
   CompletableFuture<Boolean> isPublic(CallContext context, String hash) {
+    RootHash last = lastRootHash;
+    if (last != null && last.hash().equals(hash)) {
+      return CompletableFuture.completedFuture(last.isPublic());
+    }
     return context
         .execution(hasherPool, Bcrypt.class)
-        .submit(/* expectedBytes= */ 0, () -> Bcrypt.matches(UserMeta.DEFAULT_ROOT_PASSWORD, hash));
+        .submit(
+            /* expectedBytes= */ 0,
+            () -> {
+              boolean isPublic = Bcrypt.matches(UserMeta.DEFAULT_ROOT_PASSWORD, hash);
+              lastRootHash = new RootHash(hash, isPublic);
+              return isPublic;
+            });
   }
 
   /// Returns whether `credentials` has the password of `user`, who is null if the name is unknown.
