@@ -11,6 +11,7 @@ import os
 import random
 import re
 import shutil
+import signal
 import ssl
 import subprocess
 import sys
@@ -19,11 +20,12 @@ import time
 import urllib.parse
 import urllib.request
 import zipfile
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from playwright.sync_api import expect
+from playwright.sync_api import Page, Route, expect
 
 from harness import ELANUS, LONG, ROOT, CallFailed, rest
 from harness.browser import (
@@ -43,10 +45,11 @@ from harness.browser import (
     sign_in,
     standalone_for,
     submit,
+    tolerate_failed_requests,
     visit,
 )
 from harness.process import free_port
-from harness.server import standalone
+from harness.server import Server, standalone
 
 FILMS = "films_and_series_catalog_2021"
 MODELS = ROOT / "test/testkit/src/main/resources/io/elanus/testkit/models"
@@ -225,6 +228,15 @@ def test_channels_show_a_read_that_waits_for_its_guarantee(page, site):
     screenshot(page, "channels")
 
 
+def test_a_read_that_times_out_shows_its_guarantee_wait(page: Page, site: Server) -> None:
+    read = {"collectionName": "birds", "filter": "id == 4711", "guaranteeTimestamp": str(int(time.time() + 600) * 1000 << 18)}
+    assert rest.post(site.uri, "entities/query", read, {"Authorization": f"Bearer {site.token}", "Request-Timeout": "1"})["code"]
+    visit(page, site, "overview")
+    latency, wait, error = (row(page, "id == 4711").get_by_role("cell").nth(i).inner_text() for i in (5, 6, 7))
+    # The proxy's own deadline can pass before the shard's error arrives.
+    assert wait == (latency if "not reached" in error else "unknown")
+
+
 def test_hostile_addresses_give_errors(page, site):
     visit(page, site, "collection?" + urllib.parse.urlencode({"db": HOSTILE, "name": HOSTILE}))
     expect(page.get_by_role("alert")).to_be_visible()
@@ -270,9 +282,12 @@ def test_login_and_grants(page, site):
     expect(page.get_by_role("cell", name="ann", exact=True)).to_be_visible()
     expect(row(page, "default.birds")).to_be_visible()
     expect(page.get_by_role("row").filter(has_text=re.compile("root|__proto__"))).to_have_count(0)
-    for route, text in ("broadcasts", "requires the admin role"), ("collection?name=__proto__", "permission deny"):
+    expect(page.locator(".card", has=page.get_by_role("heading", name="Users"))).to_contain_text("the privilege SelectUser")
+    for route, text in ("broadcasts", "requires the admin role"), ("collection?name=__proto__", "You have no privileges"):
         page.goto(f"{site.management_uri}/#/{route}")
         expect(page.get_by_text(text)).to_be_visible()
+    expect(page.get_by_role("main").get_by_role("button")).to_have_count(0)
+    expect(page.get_by_text("not flushed")).to_have_count(0)
     page.get_by_role("button", name="Sign out").click()
     page.reload()
     expect(page.get_by_role("heading", name="Sign in")).to_be_visible()
@@ -283,10 +298,10 @@ def test_an_administrator_is_warned_of_the_public_password(page, tmp_path):
         visit(page, server)
         expect(page.get_by_role("note")).to_contain_text("default password")
         screenshot(page, "public-password")
-        page.get_by_role("button", name="Sign out").click()
-        server.rest("users/update_password", userName="root", password="Milvus", newPassword="private")
+        assert send(page, "users/update_password", {"userName": "root", "password": "Milvus", "newPassword": "private"})["code"] == 0
+        expect(page.get_by_text("Your session has ended")).to_be_visible()
         sign_in(page, "root:private")
-        expect(page.get_by_role("heading", level=1)).to_have_text("Collections")
+        expect(page.get_by_role("heading", level=1)).to_have_text("REST API")
         expect(page.get_by_role("note")).to_have_count(0)
 
 
@@ -379,7 +394,9 @@ def test_actions_take_effect_only_when_confirmed(page, site):
     expect(page.get_by_role("cell", name="work.")).to_have_text(["work.notes", "work.later", "work.last"])
     assert site.rest("collections/list", dbName="work") == []
     screenshot(page, "dropped")
-    act(page, "Undrop", newCollectionName="restored")
+    site.rest("collections/create", dimension=2, **notes)
+    expect(act(page, "Undrop").get_by_role("alert")).to_have_text(re.compile("under another name$"))
+    submit(page, "Undrop", newCollectionName="restored")
     page.get_by_role("link", name="restored").click()
     act(page, "Load")
     expect(row(page, "keep me")).to_be_visible()
@@ -810,7 +827,12 @@ def test_rest_view_sends_requests_without_rounding_keys(page, site):
     request = {"collectionName": "birds", "id": [LARGE_KEY], "outputFields": ["text"], "consistencyLevel": "Strong"}
     assert send(page, "entities/get", request)["data"] == [{"id": LARGE_KEY, "text": f"kite {HOSTILE}"}]
     assert send(page, "collections/describe", {"collectionName": "absent"})["code"] == 100
-    page.get_by_label("Filter routes").fill("entities/get")
+    page.get_by_label("Filter routes").fill("collections/create")
+    page.get_by_text("POST /v2/vectordb/collections/create", exact=True).click()
+    body = page.get_by_label("Request body").first
+    body.fill(body.input_value().replace("…", "by_curl"))
+    command = page.locator("pre", has_text="by_curl").inner_text()
+    assert json.loads(subprocess.check_output(["sh", "-c", command], env=os.environ | {"ELANUS_TOKEN": site.token}))["code"] == 0
     screenshot(page, "request")
 
 
@@ -921,10 +943,15 @@ def test_an_excerpt_shows_stemmed_matches_after_multibyte_text(page, cinema):
 @pytest.mark.parametrize("width", [LAPTOP, PHONE])
 def test_a_wide_table_stays_readable(page, cinema, width):
     page.set_viewport_size({"width": width, "height": 820})
+    cinema.rows(FILMS, ["title"])
     visit(page, cinema, "collections")
     expect(row(page, FILMS)).to_contain_text("120")
     assert page.get_by_role("link", name=FILMS).evaluate("link => link.getClientRects().length") == 1
     screenshot(page, "films-list")
+    go(page, "Usage")
+    expect(row(page, FILMS).get_by_role("cell").nth(2)).to_be_in_viewport(ratio=1)
+    screenshot(page, "films-usage")
+    go(page, "Collections")
     page.get_by_role("link", name=FILMS).click()
     expect(page.get_by_role("link", name="Find similar").first).to_be_in_viewport()
     expect(page.locator("td.text").first).to_be_in_viewport()
@@ -945,6 +972,170 @@ def test_overview_is_sampled_while_another_view_is_open(page, cinema):
     assert int(page.locator(".chart").first.get_attribute("aria-label").split()[0]) >= 2
 
 
+@pytest.fixture
+def shop(cinema: Server, request: pytest.FixtureRequest) -> dict[str, str]:
+    """Creates a collection with generated keys and two rows in the database `shop`, and returns the members that name it."""
+    if "shop" not in cinema.rest("databases/list"):
+        cinema.rest("databases/create", dbName="shop")
+    name = {"dbName": "shop", "collectionName": re.sub(r"\W", "", request.node.name)}
+    cinema.rest("collections/create", dimension=2, autoID=True, metricType="L2", params={"consistencyLevel": "Strong"}, **name)
+    cinema.rest("entities/insert", data=[{"vector": [1, 0], "title": "lamp", "price": 5, "distance": "12 km"},
+                                         {"vector": [0, 1], "title": "desk", "price": 90}], **name)
+    return name
+
+
+def address(view: str, name: dict[str, str]) -> str:
+    return f"{view}?db={name['dbName']}&name={name['collectionName']}"
+
+
+def test_an_edit_keeps_a_generated_key_and_a_vanished_row_is_reported(page: Page, cinema: Server, shop: dict[str, str]) -> None:
+    stored = lambda: {each["title"]: each for each in cinema.rest("entities/query", **shop)}
+    before = stored()
+    visit(page, cinema, address("collection", shop))
+    press(row(page, "desk"), "Edit")
+    expect(submit(page, "Save", **{"$meta": '{"title": "desk", "price": 80}'})).to_be_hidden()
+    assert stored() == before | {"desk": before["desk"] | {"price": 80}}
+
+    for title, button, verb, inputs in ("desk", "Edit", "Save", {"vector": "[1, 1]"}), ("lamp", "Delete", "Delete", {}):
+        press(row(page, title), button)
+        expect(page.get_by_role("dialog").locator("textarea, dd").last).to_be_visible()
+        screenshot(page, f"row-{button}")
+        cinema.rest("entities/delete", filter=f"title == '{title}'", **shop)
+        expect(submit(page, verb, **inputs).get_by_role("alert")).to_have_text("The row no longer exists.")
+        press(page, "Cancel")
+    assert stored() == {}
+
+
+def test_a_filter_is_applied_again_and_survives_back_and_reload(page: Page, cinema: Server, shop: dict[str, str]) -> None:
+    visit(page, cinema, address("collection", shop))
+    for mistake in 'Postal code == "04109"', "zip == 04109":
+        page.get_by_label("Filter").fill(mistake)
+        press(page, "Apply")
+        expect(page.get_by_role("alert")).to_contain_text(re.compile(rf'{mistake}.*Quote text.*meta\["Postal code"]'))
+    page.get_by_label("Filter").fill("price < 50")
+    press(page, "Apply")
+    expect(page.get_by_role("button", name="Edit")).to_have_count(1)
+    cinema.rest("entities/insert", data=[{"vector": [5, 5], "title": "rug", "price": 20}], **shop)
+    press(page, "Apply")
+    row(page, "rug").get_by_role("link", name="Find similar").click()
+    titles = page.locator(".hits .title")
+    expect(titles).to_have_text(["rug", "lamp"])
+
+    page.get_by_label("Search by").select_option("vector")
+    search(page, "1, 0")
+    expect(titles).to_have_text(["lamp", "rug"])
+    page.get_by_role("link", name="Find similar").last.click()
+    expect(titles).to_have_text(["rug", "lamp"])
+    for move in page.go_back, page.reload:
+        move()
+        expect(titles).to_have_text(["lamp", "rug"])
+        expect(page.get_by_label("Query")).to_have_value("1, 0")
+        expect(page.get_by_label("Filter")).to_have_value("price < 50")
+
+
+def test_a_stored_distance_is_shown_beside_the_score(page: Page, cinema: Server, shop: dict[str, str]) -> None:
+    visit(page, cinema, address("search", shop) + "&vector=1,0")
+    expect(page.locator(".hits data")).to_have_text(["0.000", "2.000"])
+    expect(page.locator(".hits dt:text-is('distance') + dd")).to_have_text(["12 km"])
+
+
+def test_every_view_recovers_from_an_outage(page: Page, cinema: Server, shop: dict[str, str]) -> None:
+    tolerate_failed_requests(page)
+    page.clock.install()
+    visit(page, cinema, "absent")
+    main = page.get_by_role("main")
+    expect(main).to_contain_text("There is no such page.")
+    for route, text in (("api", "POST /v2/vectordb/entities/search"), ("jobs", "shop"), ("collections", FILMS), ("usage", "all users"),
+                        (address("collection", shop), "lamp"), (address("search", shop) + "&vector=1,0", "2 of 2 rows"),
+                        ("overview", "Memory budget"), ("cluster", "healthy"), ("broadcasts", "CREATE_COLLECTION"), ("channels", "dml_0")):
+        page.context.set_offline(True)
+        page.evaluate("route => location.hash = `#/${route}`", route)
+        expect(main).to_contain_text("The server has not responded since")
+        expect(main.get_by_role("alert").first).to_contain_text("not reachable")
+        page.context.set_offline(False)
+        page.clock.fast_forward(2000)
+        expect(main).to_contain_text(text)
+        expect(main).not_to_contain_text(re.compile("not reachable|not responded"))
+
+
+@contextlib.contextmanager
+def frozen(server: Server) -> Iterator[None]:
+    server.child.send_signal(signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        server.child.send_signal(signal.SIGCONT)
+
+
+def test_the_figures_of_a_frozen_server_are_marked_as_old(page: Page, cinema: Server) -> None:
+    page.clock.install()
+    visit(page, cinema, "cluster")
+    process = row(page, "coordinator")
+    expect(process).to_contain_text("healthy")
+    with frozen(cinema):
+        with page.expect_request("**/nodes"):
+            page.clock.fast_forward(10_000)
+        page.clock.fast_forward(5000)
+        expect(page.get_by_text("The server has not responded since")).to_be_visible()
+        expect(process).to_contain_text("unknown")
+        uptime = process.get_by_role("cell").nth(6).inner_text()
+        page.clock.fast_forward(30_000)
+        screenshot(page, "frozen")
+        assert process.get_by_role("cell").nth(6).inner_text() == uptime
+    expect(process).to_contain_text("healthy")
+    expect(process.get_by_role("cell").nth(6)).not_to_have_text(uptime)
+    with page.expect_request("**/nodes"):
+        page.clock.fast_forward(10_000)
+
+
+def test_a_form_outlasts_the_end_of_its_session(page: Page, cinema: Server, shop: dict[str, str]) -> None:
+    cinema.rest("users/create", userName="eve", password="before")
+    cinema.rest("users/grant_role", userName="eve", roleName="admin")
+    tolerate_failed_requests(page)
+    page.goto(f"{cinema.management_uri}/#/{address('collection', shop)}")
+    sign_in(page, "eve:before")
+    press(page, "Insert row")
+    page.locator("[name=vector]").fill("[7, 7]")
+    cinema.rest("users/update_password", userName="eve", password="before", newPassword="afterwards")
+    expect(page.get_by_text("Your session has ended")).to_be_visible()
+    expect(page.get_by_text("lamp")).to_be_hidden()
+    screenshot(page, "session-ended")
+    sign_in(page, "eve:afterwards")
+    expect(submit(page, "Insert")).to_be_hidden()
+    expect(row(page, "[7,7]")).to_be_visible()
+
+
+def expect_problem(page: Page, problem: str) -> None:
+    """Checks that Overview and Cluster show a problem, also on a phone."""
+    page.set_viewport_size({"width": PHONE, "height": 820})
+    for view in "Overview", "Cluster":
+        go(page, view)
+        expect(page.get_by_text(problem)).to_be_in_viewport(ratio=1)
+        screenshot(page, f"problem-{view}")
+
+
+def test_a_problem_of_the_server_is_shown(page: Page, cinema: Server) -> None:
+    def add_problem(route: Route) -> None:
+        route.fulfill(json=[node | {"problems": ["flushing is failing: access denied"]} for node in route.fetch().json()])
+
+    # A real fault is reported only once it has lasted for 30 seconds.
+    page.route("**/_cluster/nodes", add_problem)
+    visit(page, cinema)
+    expect_problem(page, "flushing is failing: access denied")
+    page.unroute_all(behavior="wait")
+
+
+@pytest.mark.long
+def test_a_file_in_the_place_of_the_segments_is_named(page: Page, tmp_path: Path) -> None:
+    with standalone_for(page, tmp_path) as server:
+        server.put_object("segments", b"")
+        server.rest("collections/create", collectionName="stuck", dimension=2)
+        server.rest("entities/insert", collectionName="stuck", data=[{"id": 1, "vector": [1, 0]}])
+        rest.post(server.uri, "collections/flush", {"collectionName": "stuck"}, {"Request-Timeout": "1"})
+        visit(page, server)
+        expect_problem(page, "flushing is failing: a file and a directory have the same path")
+
+
 def test_actions_need_the_privileges_of_the_user(page, cinema):
     grant = lambda privilege: cinema.rest("roles/grant_privilege_v2", roleName="viewer", privilege=privilege, dbName="default",
                                           collectionName="reviews")
@@ -957,32 +1148,32 @@ def test_actions_need_the_privileges_of_the_user(page, cinema):
     page.goto(f"{cinema.management_uri}/#/collection?name=reviews")
     sign_in(page, "bob:secret")
     for verb, inputs in ("Release", {}), ("Flush", {}), ("Compact", {}), ("Drop", {"typed": "reviews"}):
-        expect(act(page, verb, **inputs)).to_contain_text("permission deny")
+        expect(act(page, verb, **inputs)).to_contain_text(re.compile(r"bob lacks the privilege \w+ for default.reviews"))
         page.get_by_role("button", name="Cancel").click()
     assert load_state(cinema, "reviews") != "LoadStateNotLoad"
     dialog = choose_file(page, "rows.jsonl", '{"id": 2, "vector": [0, 1]}')
     press(dialog, "Add 1 row")
-    expect(dialog.get_by_role("alert")).to_contain_text("permission deny")
+    expect(dialog.get_by_role("alert")).to_contain_text("lacks the privilege")
     expect_outcomes(page, "Stored: 0 rows", "Not stored yet: 1 row, line 1")
     press(dialog, "Close")
     for button, verb, inputs in (("Insert row", "Insert", {"id": "2", "vector": "[0, 1]"}), ("Edit", "Save", {"vector": "[0, 1]"}),
                                  ("Delete", "Delete", {})):
         press(page, button)
-        expect(submit(page, verb, **inputs)).to_contain_text("permission deny")
+        expect(submit(page, verb, **inputs)).to_contain_text("lacks the privilege")
         press(page, "Cancel")
     assert cinema.rows("reviews") == [{"id": 1, "vector": [1, 0]}]
     go(page, "Collections")
     press(page, "Load the sample")
-    expect(page.get_by_role("alert")).to_contain_text("permission deny")
+    expect(page.get_by_role("alert")).to_contain_text("lacks the privilege")
     press(page, "Create collection")
-    expect(submit(page, "Create", collectionName="mine", source="My own vectors", dim="2")).to_contain_text("permission deny")
+    expect(submit(page, "Create", collectionName="mine", source="My own vectors", dim="2")).to_contain_text("lacks the privilege")
     press(page, "Cancel")
     page.get_by_role("link", name="reviews").click()
 
     grant("Release")
     expect(act(page, "Release")).to_be_hidden()
     go(page, "Search")
-    expect(act(page, "Load")).to_contain_text("permission deny")
+    expect(act(page, "Load")).to_contain_text("lacks the privilege")
     page.get_by_role("button", name="Cancel").click()
     assert load_state(cinema, "reviews") == "LoadStateNotLoad"
 
@@ -1048,7 +1239,7 @@ def test_empty_server_then_replication_then_many_collections(page, server, tmp_p
     go(page, "Collections")
     expect(row(page, "c24")).to_contain_text("not loaded")
     expect(page.get_by_text(f"1–25 of {count:,}")).to_be_visible()
-    assert len(set(requests)) < 12 and sum("describe" in url for url in requests) <= 75
+    assert len(set(requests)) < 13 and sum("describe" in url for url in requests) <= 75
     page.get_by_label("Filter by name").fill(f"c{count - 1}")
     expect(row(page, f"c{count - 1}")).to_contain_text("stored")
     for title, text in ("Jobs", "All flushed rows are indexed."), ("Broadcasts", "1–25 of 200"), ("Channels", "No collection is open."):

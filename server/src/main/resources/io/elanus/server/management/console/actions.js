@@ -37,7 +37,7 @@ export function Confirmation({verb, name, title = `${verb} ${name}?`, isDestruct
     try {
       await run(Object.fromEntries(new FormData(event.target)));
       close();
-      dispatchEvent(new Event('action-done'));
+      api.refresh();
     } catch (failure) {
       setState({error: failure});
     }

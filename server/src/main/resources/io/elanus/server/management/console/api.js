@@ -1,6 +1,7 @@
-// Calls to the management port. Every function rejects with an Error whose message can be shown to the user,
-// and which has the `code` of the REST API if the server has sent one.
+// Calls to the management port. Every function rejects with an Error whose message can be shown to the user. The error has the
+// `code` of the REST API if the server has sent one, and `isTransient` if the same call may succeed a little later.
 
+import {noteFailure, noteRequest, noteResponse, outageStartMs} from './outage.js';
 import {parseExactly} from './values.js';
 
 const BASE = '/api/v1/_console/';
@@ -8,10 +9,29 @@ const CREDENTIALS = 'elanus.authorization';
 const NEED_AUTHENTICATE = 1800;
 const TIMEOUT_MS = 60_000;
 
-/** Keeps the credentials until the tab is closed. */
-export function signIn(user, password) {
-  const bytes = new TextEncoder().encode(`${user}:${password}`);
-  sessionStorage.setItem(CREDENTIALS, 'Basic ' + btoa(String.fromCharCode(...bytes)));
+// Those of a server that is starting, failing over or overloaded, from "service not ready" to "node not available".
+const TRANSIENT_CODES = [1, 2, 4, 8, 12, 103, 106, 202, 401, 503, 901, 902, 905];
+
+const DENIAL = /Privilege(\w+): permission deny to (.*) in the `(.*)` database/;
+const FILTER_HINT = 'Quote text, as in zip == "04109", and write a name with spaces or punctuation as $meta["Postal code"].';
+
+const credentials = () => sessionStorage.getItem(CREDENTIALS) ?? '';
+const transient = message => Object.assign(new Error(message), {isTransient: true});
+
+/** Repeats the loads that poll, because what they show has changed. */
+export const refresh = () => dispatchEvent(new Event('action-done'));
+
+/** Whether the server has stopped accepting the credentials, and the user has not signed in again. */
+export let hasSessionEnded = false;
+
+/** Verifies the credentials, and keeps them until the tab is closed. */
+export async function signIn(user, password) {
+  const authorization = 'Basic ' + btoa(String.fromCharCode(...new TextEncoder().encode(`${user}:${password}`)));
+  const accepted = await get(BASE + 'session', undefined, parse, {Authorization: authorization});
+  if (accepted.user === null) throw new Error('The user name or password is wrong.');
+  sessionStorage.setItem(CREDENTIALS, authorization);
+  hasSessionEnded = false;
+  refresh();
 }
 
 export function signOut() {
@@ -24,54 +44,84 @@ function parse(text) {
     typeof value === 'number' && !Number.isSafeInteger(value) && /^-?\d+$/.test(context?.source) ? context.source : value);
 }
 
-function expire() {
-  dispatchEvent(new Event('session-expired'));
-  return new Error('The session has expired.');
+/** Forgets the `rejected` credentials, unless the user has entered others since they were sent. */
+function endSession(rejected) {
+  if (rejected && rejected === credentials()) {
+    signOut();
+    hasSessionEnded = true;
+    refresh();
+  }
+  return transient('The session has ended.');
 }
 
 async function fetchText(path, body, headers) {
-  let response;
+  // Each request would count as a failed login.
+  if (hasSessionEnded && path !== BASE + 'session') throw endSession();
+  const sent = credentials();
+  let response, text;
+  noteRequest();
   try {
     response = await fetch(path, {
       method: body === undefined ? 'GET' : 'POST',
       body,
       // These keep the browser from adding a password that it has cached, and from prompting for one. Omitting credentials
       // would do the same, but would also withhold the certificate for mutual TLS.
-      headers: {Authorization: sessionStorage.getItem(CREDENTIALS) ?? '', 'X-Requested-With': 'console', ...headers},
+      headers: {Authorization: sent, 'X-Requested-With': 'console', ...headers},
       cache: 'no-store',
       signal: AbortSignal.timeout(TIMEOUT_MS),
     });
+    text = await response.text();
   } catch (error) {
-    throw new Error(error.name === 'TimeoutError' ? 'The server did not respond in time.' : 'The server is not reachable.');
+    // If the server responds to other requests, this one is too expensive to be repeated unasked.
+    if (error.name === 'TimeoutError') throw Object.assign(new Error('The server did not respond in time.'), {isTransient: Boolean(outageStartMs)});
+    noteFailure();
+    throw transient('The server is not reachable.');
   }
-  const text = await response.text();
-  if (response.status === 401) throw expire();
-  if (!response.ok) throw new Error(text.startsWith('{') ? parse(text).message : text);
-  return text;
+  noteResponse();
+  if (response.status === 401 || text.startsWith(`{"code":${NEED_AUTHENTICATE},`)) throw endSession(sent);
+  if (response.ok) return text;
+  throw Object.assign(new Error(text.startsWith('{') ? parse(text).message : text), {isTransient: response.status >= 500 || response.status === 429});
+}
+
+/** Rewords those errors of the REST API that leave out what a user needs to know. `body` is the text of the request. */
+function errorOf({code, message}, body = '{}') {
+  const [isDenied, privilege, user, db] = DENIAL.exec(message) ?? [];
+  const {collectionName} = isDenied ? JSON.parse(body) : {};
+  const text = isDenied ? `The user ${user} lacks the privilege ${privilege} for ${collectionName ? `${db}.${collectionName}` : `the database ${db}`}.`
+    : message.includes('cannot parse expression') ? `${message}. ${FILTER_HINT}` : message;
+  return Object.assign(new Error(text), {code, isDenied: Boolean(isDenied), isTransient: TRANSIENT_CODES.includes(code)});
 }
 
 export async function get(path, body, parser = parse, headers = {}) {
   const text = await fetchText(path, body, headers), json = parse(text);
-  if (json.code === NEED_AUTHENTICATE) throw expire();
-  if (json.code) throw Object.assign(new Error(json.message), {code: json.code});
+  if (json.code) throw errorOf(json, body);
   return parser === parse ? json : parser(text);
 }
 
-export const session = () => get(BASE + 'session');
+/** Returns who the user is. Its `user` is null if a login is required. */
+export async function session() {
+  const sent = credentials(), current = await get(BASE + 'session');
+  if (current.user === null) endSession(sent);
+  else hasSessionEnded = false;
+  return current;
+}
+
 export const view = name => get(BASE + 'views/' + name);
 export const openApi = () => get(BASE + 'openapi.json');
 
 /** Sends JSON text to a route of the REST API and returns the text of the response, whatever its code. */
 export const send = (route, body) => fetchText(BASE + 'rest/' + route, body);
 
+const post = (route, body, parser, headers) => get(BASE + 'rest/' + route, body, parser, headers);
+
 /** Calls a route of the REST API and returns the whole response. */
-export const call = (route, request = {}) => get(BASE + 'rest/' + route, JSON.stringify(request));
+export const call = (route, request = {}) => post(route, JSON.stringify(request));
 
 /** Calls a route of the REST API and returns its `data`. */
 export const rest = async (route, request) => (await call(route, request)).data;
 
 /** Sends the JSON text of a write, which the server applies only once for the same `key`, and returns its `data`. */
-export const writeOnce = async (route, body, key) => (await get(BASE + 'rest/' + route, body, parse, {'Idempotency-Key': key})).data;
+export const writeOnce = async (route, body, key) => (await post(route, body, parse, {'Idempotency-Key': key})).data;
 
 /** Returns the totals of /metrics as a Map from each name to a list of {labels, value}. */
 export async function metrics() {
@@ -123,7 +173,7 @@ export async function queryKeys(dbName, collection, keys, members) {
 export async function getRows(dbName, collection, keys, outputFields, parser) {
   if (keys.length === 0) return [];
   const request = {dbName, collectionName: collection.collectionName, id: keys, outputFields, consistencyLevel: 'Strong'};
-  return (await get(BASE + 'rest/entities/get', JSON.stringify(request), parser)).data;
+  return (await post('entities/get', JSON.stringify(request), parser)).data;
 }
 
 /** Returns the bytes of the flushed segments of each collection that the user may see, by collection id. */
@@ -149,6 +199,6 @@ export const isEnabled = ({properties}, key) => properties.some(each => each.key
 export const isText = field => ['VarChar', 'Text', 'Timestamptz', 'Geometry'].includes(field.type);
 export const isOptional = field => field.nullable || field.defaultValue !== undefined;
 export const isLoaded = collection => collection.load === 'LoadStateLoaded';
-export const isDenied = error => error?.message.includes('permission deny');
+export const isDenied = error => Boolean(error?.isDenied);
 export const keyField = collection => collection.fields.find(field => field.primaryKey).name;
 export const isVector = field => field.type.endsWith('Vector');

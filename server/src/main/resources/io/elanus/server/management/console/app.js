@@ -2,7 +2,7 @@
 
 import * as api from './api.js';
 import {useRoute} from './navigation.js';
-import {Alert, Empty, Field, html, link, useEffect, useLoad, useRef, useState} from './ui.js';
+import {Alert, Empty, Field, clockTime, html, link, useEffect, useLoad, useOutage, useRef, useState} from './ui.js';
 import {ApiDocs} from './views/api-docs.js';
 import {Broadcasts} from './views/broadcasts.js';
 import {Channels} from './views/channels.js';
@@ -13,6 +13,9 @@ import {Jobs} from './views/jobs.js';
 import {Overview, Sampler} from './views/overview.js';
 import {Search} from './views/search.js';
 import {Usage} from './views/usage.js';
+
+// Asking for the session also reveals an outage, a changed password and changed roles, whichever view is open.
+const SESSION_INTERVAL_MS = 3000;
 
 // `needs` is "monitor" for the state of the whole cluster, "data" for the REST API, and "login" for what any user may read.
 const VIEWS = new Map(Object.entries({
@@ -34,31 +37,29 @@ function obstacle(view, session) {
   return session.monitor || view.needs === 'login' ? null : 'This view requires the admin role or the Query privilege on all collections of all databases.';
 }
 
-function Login({onSignedIn}) {
+/** A modal dialog, because the hidden view of an ended session may have one open, which would block any other element. */
+function Login({unavailable}) {
   const [error, setError] = useState();
-  const user = useRef();
-  useEffect(() => user.current.focus(), []);
-  const submit = async event => {
+  const dialog = useRef();
+  const show = () => dialog.current?.showModal();
+  preactHooks.useLayoutEffect(show, []);
+  const submit = event => {
     event.preventDefault();
-    api.signIn(user.current.value, event.target.elements.password.value);
-    try {
-      if ((await api.session()).user === null) throw new Error('The user name or password is wrong.');
-      onSignedIn();
-    } catch (failure) {
-      api.signOut();
-      setError(failure);
-    }
+    const {user, password} = event.target.elements;
+    api.signIn(user.value, password.value).catch(setError);
   };
   return html`
-    <main class="login">
+    <dialog ref=${dialog} class="login" aria-label="Sign in" onCancel=${event => event.preventDefault()} onClose=${show}>
       <form class="card" onSubmit=${submit}>
         <h1><img src="/webui/icon.svg" alt="" /> Sign in to Elanus</h1>
-        <${Field} label="User"><input ref=${user} autocomplete="username" required /><//>
+        ${api.hasSessionEnded && html`
+          <p role="status">Your session has ended, because the password was changed or the user was dropped. Sign in again to continue.</p>`}
+        <${Field} label="User"><input name="user" autocomplete="username" required /><//>
         <${Field} label="Password"><input name="password" type="password" autocomplete="current-password" required /><//>
-        <${Alert} error=${error} />
+        <${Alert} error=${unavailable ?? error} />
         <button class="primary">Sign in</button>
       </form>
-    </main>`;
+    </dialog>`;
 }
 
 /** Contains a failure of one view, so that navigation keeps working. */
@@ -67,8 +68,8 @@ function Boundary({children}) {
   return error ? html`<${Alert} error=${new Error(`This view failed: ${error.message}`)} />` : children;
 }
 
-function Shell({session, onSignOut}) {
-  const route = useRoute();
+function Shell({session, isHidden, onSignOut}) {
+  const route = useRoute(), outageStartMs = useOutage();
   const name = route.name || (session.monitor && session.dataUnavailable ? 'overview' : 'collections');
   const view = VIEWS.get(name);
   const problem = view ? obstacle(view, session) : 'There is no such page.';
@@ -82,7 +83,7 @@ function Shell({session, onSignOut}) {
   const links = needs => [...VIEWS].filter(([, each]) => !each.parent && each.needs === needs).map(([key, each]) =>
     html`<a href=${link(key)} aria-current=${key === (view?.parent ?? name) ? 'page' : null}>${each.title}</a>`);
   return html`
-    <div class="shell">
+    <div class="shell" hidden=${isHidden}>
       <nav aria-label="Views">
         <button class="skip" onClick=${() => main.current.focus()}>Skip to content</button>
         <div class="brand"><img src="/webui/icon.svg" alt="" /> Elanus</div>
@@ -95,6 +96,10 @@ function Shell({session, onSignOut}) {
       </nav>
       ${session.monitor && name !== 'overview' && html`<${Sampler} />`}
       <main ref=${main} tabindex="-1">
+        ${outageStartMs && html`
+          <p class="warning outdated outage" role="status">
+            The server has not responded since ${clockTime(outageStartMs)}, so this page is out of date. It continues when the server is back.
+          </p>`}
         ${session.publicPassword && html`
           <p class="warning" role="note">
             Warning: root has the publicly known default password, so anyone can sign in as an administrator.
@@ -109,20 +114,26 @@ function Shell({session, onSignOut}) {
     </div>`;
 }
 
+/** When a session ends, its view is only hidden, so that the same user can continue with a form or an upload. */
+function Session({onSignOut}) {
+  const {data, error} = useLoad(api.session, [], SESSION_INTERVAL_MS);
+  const signedIn = useRef(), needsLogin = data?.user === null;
+  if (data && !needsLogin) signedIn.current = data;
+  const session = signedIn.current;
+  const shell = preactHooks.useMemo(
+    () => session && html`<${Shell} key=${session.user} session=${session} isHidden=${needsLogin} onSignOut=${onSignOut} />`,
+    [JSON.stringify(session), needsLogin]);
+  if (!data) return error && html`<main class="login"><div class="card"><${Alert} error=${error} />The console keeps trying.</div></main>`;
+  return html`${shell}${needsLogin && html`<${Login} unavailable=${error} />`}`;
+}
+
 function App() {
-  const [attempt, setAttempt] = useState(0);
-  const reload = () => setAttempt(previous => previous + 1);
+  const [signOuts, setSignOuts] = useState(0);
   const signOut = () => {
     api.signOut();
-    reload();
+    setSignOuts(signOuts + 1);
   };
-  useEffect(() => addEventListener('session-expired', signOut), []);
-  const {data: session, error} = useLoad(api.session, [attempt]);
-  if (error) {
-    return html`<main class="login"><div class="card"><${Alert} error=${error} /><button onClick=${reload}>Retry</button></div></main>`;
-  }
-  if (!session) return null;
-  return session.user === null ? html`<${Login} onSignedIn=${reload} />` : html`<${Shell} session=${session} onSignOut=${signOut} />`;
+  return html`<${Session} key=${signOuts} onSignOut=${signOut} />`;
 }
 
 preact.render(html`<${App} />`, document.getElementById('app'));

@@ -3,9 +3,10 @@
 import {Confirmation} from './actions.js';
 import * as api from './api.js';
 import {ENGLISH_MODEL, MULTILINGUAL_MODEL, ModelOffer, embeddingFunction, localModelOf, useModel} from './models.js';
-import {Field, Loaded, html, link, useLoad, useState} from './ui.js';
+import {Field, Loaded, html, link, rowColumns, useLoad, useState} from './ui.js';
 import {parseExactly, unwrapArray} from './values.js';
 
+const MAX_INPUT_LINES = 12, SUMMARY_FIELDS = 4;
 const MAX_TEXT_BYTES = 65_535, MAX_KEY_BYTES = 512;
 const TEXT = {dataType: 'VarChar', elementTypeParams: {max_length: MAX_TEXT_BYTES}};
 const SEARCHABLE_TEXT = 'Text with keyword search';
@@ -126,24 +127,12 @@ function changedDynamicKeys(fields, before, text) {
 }
 
 /** Returns the number of rows with a primary key. */
-const countKey = async (db, collection, key, partitionNames) =>
-  (await api.queryKeys(db, collection, [key], {outputFields: ['count(*)'], partitionNames}))[0]['count(*)'];
+const countKey = async (db, collection, key) => (await api.queryKeys(db, collection, [key], {outputFields: ['count(*)']}))[0]['count(*)'];
 
-/** A partial update would insert a missing row, and would merge the rows that share a key. */
 async function requireOneRow(db, collection, key) {
   const count = await countKey(db, collection, key);
   if (count === 0) throw new Error('The row no longer exists.');
   if (count > 1) throw new Error(`${count} rows have this primary key, so an edit cannot choose one. Delete them, and insert the row again.`);
-}
-
-/** Returns the partition of a row by bisection, because an update must name it and no response has it. */
-async function findPartition(db, collection, key) {
-  let names = await api.partitionsOf(db, collection) ?? [];
-  while (names.length > 1) {
-    const half = names.slice(0, names.length >> 1);
-    names = await countKey(db, collection, key, half) > 0 ? half : names.slice(half.length);
-  }
-  return names[0];
 }
 
 async function insert(db, collection, row) {
@@ -156,15 +145,20 @@ async function insert(db, collection, row) {
   if (insertCount === 0) throw new Error('The row was skipped, because its primary key exists.');
 }
 
-/** Sends only `changes`, so that all other values stay exactly as they are stored, even if another client has changed them. */
+/**
+ * Sends only `changes`, so that all other values stay exactly as they are stored, even if another client has changed them.
+ * Unlike an upsert, an update keeps a generated key, and cannot bring back a deleted row.
+ */
 async function update(db, collection, key, changes) {
+  const {updateCount} =
+    await api.rest('entities/update', {dbName: db, collectionName: collection.collectionName, ...api.keyFilter(collection, [key]), data: changes});
+  if (updateCount > 0) return;
   await requireOneRow(db, collection, key);
-  const {upsertCount} = await api.rest('entities/upsert', {
-    dbName: db, collectionName: collection.collectionName, partitionName: await findPartition(db, collection, key), partialUpdate: true,
-    data: [{...changes, [api.keyField(collection)]: key}],
-  });
-  if (upsertCount === 0) throw new Error("The row was not changed, because its version does not satisfy the collection's version rule.");
+  throw new Error("The row was not changed, because the collection's version rule or row policies do not allow it.");
 }
+
+/** Returns the height of a text area that shows `text`, if it is not too long. */
+const linesOf = (text, min) => Math.min(MAX_INPUT_LINES, Math.max(min, text.split('\n', MAX_INPUT_LINES).length));
 
 function Input({field, value, isRequired, isLong, onInput}) {
   const dimension = api.isVector(field) && api.dimensionOf(field);
@@ -172,7 +166,7 @@ function Input({field, value, isRequired, isLong, onInput}) {
   const placeholder = dimension ? '[0.1, 0.2, …]' : {Bool: 'true or false', Array: '[…]', SparseFloatVector: '{"3": 0.5}'}[field.type];
   return html`
     <${Field} label=${label}>
-      <textarea name=${field.name} rows=${isLong || value.length > 50 ? 3 : 1} spellcheck=${false} value=${value} placeholder=${placeholder}
+      <textarea name=${field.name} rows=${linesOf(value, isLong || value.length > 50 ? 3 : 1)} spellcheck=${false} value=${value} placeholder=${placeholder}
                 required=${isRequired} onInput=${event => onInput(event.target.value)} />
     <//>`;
 }
@@ -204,6 +198,7 @@ export function RowForm({db, collection, rowKey, session, onClose}) {
     if (isNew) await insert(db, collection, changes);
     else if (Object.keys(changes).length > 0) await update(db, collection, rowKey, changes);
   };
+  const dynamicOf = keys => dynamicText ?? (Object.keys(keys).length > 0 ? JSON.stringify(keys, null, 2) : '');
   const inputs = ({row, fields, dynamic}) => html`
     ${fields.map(field => html`
       <${Input} field=${field} value=${edits.get(field.name) ?? textOf(field, Object.hasOwn(row, field.name) ? row[field.name] : null)}
@@ -211,8 +206,8 @@ export function RowForm({db, collection, rowKey, session, onClose}) {
                 onInput=${text => setEdits(previous => new Map(previous).set(field.name, text))} />`)}
     ${collection.enableDynamicField && html`
       <${Field} label="Dynamic keys">
-        <textarea name="$meta" rows="3" spellcheck=${false} placeholder=${'{"color": "red"}'} onInput=${event => setDynamicText(event.target.value)}
-                  value=${dynamicText ?? (Object.keys(dynamic).length > 0 ? JSON.stringify(dynamic, null, 2) : '')} />
+        <textarea name="$meta" rows=${linesOf(dynamicOf(dynamic), 3)} spellcheck=${false} placeholder=${'{"color": "red"}'}
+                  value=${dynamicOf(dynamic)} onInput=${event => setDynamicText(event.target.value)} />
       <//>`}`;
   return html`
     <${Confirmation} verb=${isNew ? 'Insert' : 'Save'} title=${isNew ? 'Insert a row' : `Edit row ${rowKey}`} run=${run} onClose=${onClose}>
@@ -221,18 +216,25 @@ export function RowForm({db, collection, rowKey, session, onClose}) {
     <//>`;
 }
 
-export function DeleteRow({db, collection, rowKey, onClose}) {
+/** Deletes the rows with the primary key `rowKey`, of which the user has chosen `row`. */
+export function DeleteRow({db, collection, row, rowKey, onClose}) {
   const [confirmedCount, setConfirmedCount] = useState(1);
   const run = async () => {
     const count = await countKey(db, collection, rowKey);
+    if (count === 0) throw new Error('The row no longer exists.');
     if (count > confirmedCount) {
       setConfirmedCount(count);
       throw new Error(`${count} rows have this primary key. Nothing was deleted; click Delete again to delete all of them.`);
     }
-    await api.rest('entities/delete', {dbName: db, collectionName: collection.collectionName, ...api.keyFilter(collection, [rowKey])});
+    const {deleteCount} =
+      await api.rest('entities/delete', {dbName: db, collectionName: collection.collectionName, ...api.keyFilter(collection, [rowKey])});
+    if (deleteCount === 0) throw new Error("Nothing was deleted, because the row no longer exists or the collection's row policies do not allow it.");
   };
   return html`
     <${Confirmation} verb="Delete" name="row ${rowKey}" isDestructive run=${run} onClose=${onClose}>
       <p>The row is deleted from ${db}.${collection.collectionName} for all clients.</p>
+      <dl class="fields">
+        ${rowColumns(collection, [row]).slice(0, SUMMARY_FIELDS).map(([name, value]) => html`<div><dt>${name}</dt><dd>${value(row)}</dd></div>`)}
+      </dl>
     <//>`;
 }

@@ -1,27 +1,33 @@
 // Components, hooks and formats that the views share. All text passes through Preact, which escapes it.
 
+import {outageStartMs} from './outage.js';
 import {unwrapArray} from './values.js';
 
 export const html = htm.bind(preact.h);
 export const {useEffect, useRef, useState} = preactHooks;
 
+const RETRY_MS = 2000, MAX_BACKOFF_MS = 10_000;
+
 /**
  * Runs `load` whenever `keys` change and, given `intervalMs`, after each action and again and again while the tab is visible.
- * A slow call is repeated less often. Returns {data, error}; the last data is kept after an error.
+ * A slow call is repeated less often. After a transient error, any call is repeated soon, which is how a view recovers from an
+ * outage or an ended session. Returns {data, timeMs, error}; the last data and the time of its arrival are kept after an error.
  */
 export function useLoad(load, keys, intervalMs) {
   const key = JSON.stringify(keys);
   const [state, setState] = useState({});
   const [actions, setActions] = useState(0);
   useEffect(() => {
-    let isCurrent = true, timer, data = state.key === key ? state.data : undefined;
+    let isCurrent = true, timer, last = state.key === key ? state : {};
     const run = async () => {
       const start = performance.now();
-      if (!document.hidden || data === undefined) {
-        const error = await load().then(result => void (data = result), failure => failure);
-        if (isCurrent) setState({key, data, error});
+      if (!document.hidden || last.data === undefined) {
+        last = await load().then(data => ({key, data, timeMs: Date.now()}), error => ({...last, key, error}));
+        if (isCurrent) setState(last);
       }
-      if (isCurrent && intervalMs) timer = setTimeout(run, Math.max(intervalMs, 4 * (performance.now() - start)));
+      const backoffMs = Math.min(MAX_BACKOFF_MS, 4 * (performance.now() - start));
+      const delayMs = last.error?.isTransient ? RETRY_MS : intervalMs && Math.max(intervalMs, backoffMs);
+      if (isCurrent && delayMs) timer = setTimeout(run, delayMs);
     };
     run();
     const refresh = () => setActions(actions + 1);
@@ -33,6 +39,17 @@ export function useLoad(load, keys, intervalMs) {
     };
   }, [key, actions]);
   return state.key === key ? state : {};
+}
+
+/** Returns the time of the server's last response while it does not respond. */
+export function useOutage() {
+  const [startMs, setStartMs] = useState(outageStartMs);
+  preactHooks.useLayoutEffect(() => {
+    const update = () => setStartMs(outageStartMs);
+    addEventListener('outage', update);
+    return () => removeEventListener('outage', update);
+  }, []);
+  return startMs;
 }
 
 /** Returns the address of a view, such as link('collection', {db, name}). */
@@ -58,6 +75,8 @@ export const physicalMs = timestamp => Number(BigInt.asUintN(60, BigInt(timestam
 export const timeOfDay = ms =>
   new Date(ms).toLocaleTimeString('en-GB', {hour: '2-digit', minute: '2-digit', second: '2-digit', fractionalSecondDigits: 3});
 
+export const clockTime = ms => timeOfDay(ms).slice(0, 8);
+
 export const naturalOrder = new Intl.Collator('en', {numeric: true}).compare;
 
 export const Alert = ({error}) => error && html`<p class="alert" role="alert">${error.message}</p>`;
@@ -66,7 +85,9 @@ export const Badge = ({tone = '', children}) => html`<span class="badge ${tone}"
 
 /** Shows the result of useLoad. Its only child is a function of the data. */
 export const Loaded = ({state, children}) => html`
-  <${Alert} error=${state.error} />
+  ${state.error && state.timeMs
+    ? html`<p class="alert outdated" role="alert">${state.error.message} <small>What follows is from ${clockTime(state.timeMs)}.</small></p>`
+    : html`<${Alert} error=${state.error} />`}
   ${state.data !== undefined ? children(state.data) : !state.error && html`<p class="empty" role="status">Loading…</p>`}`;
 
 export const Card = ({title, hint, children}) => html`
@@ -104,9 +125,9 @@ export const PAGE = 25;
 /** Buttons for the pages of PAGE items. `total` may be unknown, in which case `shown` tells whether more can follow. */
 export const Pager = ({page, shown, total, onChange}) => (page > 0 || shown === PAGE) && html`
   <div class="pager">
-    <button disabled=${page === 0} onClick=${() => onChange(page - 1)}>Previous</button>
+    <button type="button" disabled=${page === 0} onClick=${() => onChange(page - 1)}>Previous</button>
     <span>${number(page * PAGE + Math.min(1, shown))}–${number(page * PAGE + shown)}${total !== undefined && ` of ${number(total)}`}</span>
-    <button disabled=${shown < PAGE || (page + 1) * PAGE >= total} onClick=${() => onChange(page + 1)}>Next</button>
+    <button type="button" disabled=${shown < PAGE || (page + 1) * PAGE >= total} onClick=${() => onChange(page + 1)}>Next</button>
   </div>`;
 
 /** A Table that shows one page of its rows. */
@@ -182,7 +203,7 @@ export function Chart({labels, data, format}) {
         y: {range: (_, min, max) => [0, max > 0 ? max * 1.15 : 1]},
       },
       axes: [
-        {...axis, space: 80, size: 30, values: (_, ticks) => ticks.map(seconds => timeOfDay(seconds * 1000).slice(0, 8))},
+        {...axis, space: 80, size: 30, values: (_, ticks) => ticks.map(seconds => clockTime(seconds * 1000))},
         {...axis, size: 64, values: (_, ticks) => ticks.map(format)},
       ],
       series: [{}, ...labels.map((label, i) => ({label, stroke: COLORS[i], width: 2}))],

@@ -15,36 +15,45 @@ const SEGMENT_STATES = {2: 'growing', 3: 'sealed', 4: 'flushed', 5: 'flushing', 
 
 const pairs = (list = []) => list.map(({key, value}) => `${key} = ${value}`).join(', ');
 
-function Rows({db, request, collection, session}) {
-  const [{filter, page}, setQuery] = useState({filter: '', page: 0});
-  const [{Form, rowKey, closed = 0}, setDialog] = useState({});
+function Rows({db, request, collection, filter, session}) {
+  const [{page, attempt}, setQuery] = useState({page: 0, attempt: 0});
+  const [typed, setTyped] = useState(filter);
+  preactHooks.useLayoutEffect(() => {
+    setTyped(filter);
+    setQuery({page: 0, attempt});
+  }, [filter]);
+  const [{Form, row: chosen, closed = 0}, setDialog] = useState({});
   const state = useLoad(
-    () => api.rest('entities/query', {...request, filter, limit: PAGE, offset: page * PAGE, consistencyLevel: 'Strong'}), [filter, page, closed]);
+    () => api.rest('entities/query', {...request, filter, limit: PAGE, offset: page * PAGE, consistencyLevel: 'Strong'}),
+    [filter, page, attempt, closed]);
   const key = api.keyField(collection);
   const actions = row => html`
     <span class="links">
-      <a href=${link('search', {db, name: request.collectionName, row: row[key]})}>Find similar</a>
-      <button onClick=${() => setDialog({Form: RowForm, rowKey: row[key], closed})}>Edit</button>
-      <button onClick=${() => setDialog({Form: DeleteRow, rowKey: row[key], closed})}>Delete</button>
+      <a href=${link('search', {db, name: request.collectionName, ...(filter && {filter}), row: row[key]})}>Find similar</a>
+      <button onClick=${() => setDialog({Form: RowForm, row, closed})}>Edit</button>
+      <button onClick=${() => setDialog({Form: DeleteRow, row, closed})}>Delete</button>
     </span>`;
   const submit = event => {
     event.preventDefault();
-    setQuery({filter: event.target.elements.filter.value, page: 0});
+    if (typed === filter) setQuery({page: 0, attempt: attempt + 1});
+    else location.assign(link('collection', {db, name: request.collectionName, filter: typed}));
+    api.refresh();
   };
   return html`
     <form class="toolbar" onSubmit=${submit}>
-      <${FilterInput} db=${db} collection=${collection} version=${closed} name="filter" />
+      <${FilterInput} db=${db} collection=${collection} version=${closed} value=${typed} onInput=${event => setTyped(event.target.value)} />
       <button>Apply</button>
       <button type="button" onClick=${() => setDialog({Form: RowForm, closed})}>Insert row</button>
       <button type="button" onClick=${() => setDialog({Form: AddFile, closed})}>Add a file</button>
     </form>
-    ${Form && html`<${Form} db=${db} collection=${collection} rowKey=${rowKey} session=${session} onClose=${() => setDialog({closed: closed + 1})} />`}
+    ${Form && html`<${Form} db=${db} collection=${collection} row=${chosen} rowKey=${chosen?.[key]} session=${session}
+                            onClose=${() => setDialog({closed: closed + 1})} />`}
     <div class="card">
       <${Loaded} state=${state}>${rows => html`
         <${Table} rows=${rows} columns=${[['Actions', actions, 'key pinned'], ...rowColumns(collection, rows)]}
                   empty=${page > 0 ? 'There are no more rows.' : filter ? 'No row matches the filter.' : 'The collection is empty.'} />`}
       <//>
-      <${Pager} page=${page} shown=${state.data?.length ?? 0} onChange=${next => setQuery({filter, page: next})} />
+      <${Pager} page=${page} shown=${state.data?.length ?? 0} onChange=${next => setQuery({page: next, attempt})} />
     </div>`;
 }
 
@@ -128,12 +137,19 @@ const MapTab = ({db, collection}) => (plottableFields(collection).length > 0
 
 const TABS = new Map([['rows', Rows], ['map', MapTab], ['schema', Schema], ['indexes', Indexes], ['segments', Segments]]);
 
-export function Collection({params: {db = 'default', name = '', tab}, session}) {
+/** Any user may describe a collection, but only one with a grant on it finds it in the list. */
+async function describe(request) {
+  const {dbName, collectionName} = request;
+  const collection = await api.rest('collections/describe', request);
+  const count = await api.countRows(dbName, collection).catch(error => error);
+  const isForeign = api.isDenied(count) && !collection.aliases.includes(collectionName)
+    && !(await api.rest('collections/list', {dbName})).includes(collectionName);
+  return isForeign ? {} : {collection, count};
+}
+
+export function Collection({params: {db = 'default', name = '', tab, filter = ''}, session}) {
   const request = {dbName: db, collectionName: name};
-  const state = useLoad(async () => {
-    const collection = await api.rest('collections/describe', request);
-    return {collection, count: await api.countRows(db, collection).catch(error => error)};
-  }, [db, name], 5000);
+  const state = useLoad(() => describe(request), [db, name], 5000);
   const sizes = useStoredSizes(), recalls = useRecalls(session);
   const described = state.data?.collection;
   const current = TABS.has(tab) ? tab : 'rows';
@@ -143,7 +159,7 @@ export function Collection({params: {db = 'default', name = '', tab}, session}) 
       ${described && html`<${Actions} key=${described.collectionID} db=${db} collection=${described}
         verbs=${[described.load === 'LoadStateNotLoad' ? 'Load' : 'Release', 'Flush', 'Compact', 'Drop']} />`}
     </header>
-    <${Loaded} state=${state}>${({collection, count}) => html`
+    <${Loaded} state=${state}>${({collection, count}) => !collection ? html`<${Empty}>You have no privileges on this collection.<//>` : html`
       ${collection.description && html`<p class="hint">${collection.description}</p>`}
       <dl class="stats">
         <${Stat} label="Rows"><${RowCount} count=${count} /><//>
@@ -159,6 +175,6 @@ export function Collection({params: {db = 'default', name = '', tab}, session}) 
         <a href=${link('search', {db, name})}>search</a>
       </nav>
       <${['rows', 'map'].includes(current) && !api.isLoaded(collection) ? NotLoaded : TABS.get(current)}
-        key=${collection.collectionID} db=${db} request=${request} collection=${collection} count=${count} session=${session} />`}
+        key=${collection.collectionID} db=${db} request=${request} collection=${collection} count=${count} filter=${filter} session=${session} />`}
     <//>`;
 }

@@ -100,6 +100,9 @@ function Dropped() {
   if (state.error ? api.isDenied(state.error) : !state.data?.length) return null;
   const time = instant => new Date(instant).toLocaleString('en-GB', {dateStyle: 'medium', timeStyle: 'medium'});
   const newestFirst = (a, b) => new Date(b.droppedAt) - new Date(a.droppedAt);
+  // The server's advice names the option of the command line.
+  const undrop = names => api.rest('collections/undrop', {collectionID: chosen.collectionID, ...names})
+    .catch(error => Promise.reject(new Error(error.message.replace(' (--as)', ''))));
   const nameOf = each => `${each.dbName}.${each.collectionName}`;
   return html`
     <${Card} title="Recently dropped">
@@ -110,8 +113,7 @@ function Dropped() {
         ['Retained until', each => time(each.expiresAt), 'key'],
       ]} />`}<//>
       ${chosen && html`
-        <${Confirmation} verb="Undrop" name=${nameOf(chosen)} onClose=${() => setChosen(null)}
-                         run=${names => api.rest('collections/undrop', {collectionID: chosen.collectionID, ...names})}>
+        <${Confirmation} verb="Undrop" name=${nameOf(chosen)} run=${undrop} onClose=${() => setChosen(null)}>
           <p>It returns with its rows and indexes, but released and without its grants.</p>
           <${Field} label="New database (optional)"><input name="newDbName" placeholder=${chosen.dbName} /><//>
           <${Field} label="New name (optional)"><input name="newCollectionName" placeholder=${chosen.collectionName} /><//>

@@ -5,7 +5,7 @@ import {closestTerms} from '../typos.js';
 import {Empty, html, isJoined, link, rowColumns, useState} from '../ui.js';
 
 export const BM25 = 1;
-const SOURCE = Symbol('the stored text');
+const SOURCE = Symbol('the stored text'), SCORE = Symbol('the score');
 const SUMMARY_FIELDS = 6;
 const EXCERPT_CHARS = 280, LEAD_CHARS = 80, MAX_PASSAGE_CHARS = 1000;
 
@@ -48,6 +48,24 @@ export async function findMatches(dbName, collection, annsFields, query, hits) {
   })));
 }
 
+/**
+ * The REST API returns the score as `distance`, in place of a stored value of that name. Returns {hits, hint}: the hits with their
+ * scores apart and with those values, and a hint if the values cannot be read.
+ */
+export async function separateScores(db, collection, found) {
+  const hits = found.map(({distance, ...row}) => ({...row, [SCORE]: distance})), key = api.keyField(collection);
+  const isField = collection.fields.some(field => field.name === 'distance' && !api.isVector(field));
+  if (key === 'distance') return {hits, hint: 'The primary key is not shown, because the REST API returns the score under its name.'};
+  if (!isField && !collection.enableDynamicField) return {hits};
+  try {
+    const stored = new Map((await api.getRows(db, collection, hits.map(hit => hit[key]), ['distance'])).map(row => [row[key], row]));
+    return {hits: hits.map(hit => ({...hit, ...stored.get(hit[key])}))};
+  } catch (error) {
+    if (error.isTransient) throw error;
+    return {hits, hint: isField && `The field distance is not shown: ${error.message}`};
+  }
+}
+
 /** Shows all of `text`, or an excerpt that includes the first of `ranges`. */
 function Marked({text, ranges = [], isWhole}) {
   // Cuts between words, unless the script has no spaces.
@@ -82,8 +100,8 @@ export function withoutMarkup(hit) {
   return {...hit, [SOURCE]: hit.text, text: text.replace(/\n+/g, '\n').trim()};
 }
 
-function Hit({db, collection, hit, rangesIn}) {
-  const {distance, ...row} = hit;
+function Hit({db, collection, hit, filter, rangesIn}) {
+  const {[SCORE]: score, ...row} = hit, key = row[api.keyField(collection)];
   const [isOpen, setOpen] = useState(false);
   const showsSource = isOpen && SOURCE in row;
   if (showsSource) row.text = row[SOURCE];
@@ -98,15 +116,15 @@ function Hit({db, collection, hit, rangesIn}) {
         html`<p class=${kind} title=${name}><${Marked} text=${row[name]} ranges=${showsSource ? [] : rangesIn(name)} isWhole=${isOpen} /></p>`)}
       <dl class="fields">${(isOpen ? others : summary).map(([name, value]) => html`<div><dt>${name}</dt><dd>${value(row, isOpen)}</dd></div>`)}</dl>
       <footer>
-        <span class="muted">score <data value=${distance}>${Number(distance).toPrecision(4)}</data></span>
-        <a href=${link('search', {db, name: collection.collectionName, row: row[api.keyField(collection)]})}>Find similar</a>
+        <span class="muted">score <data value=${score}>${Number(score).toPrecision(4)}</data></span>
+        ${key !== undefined && html`<a href=${link('search', {db, name: collection.collectionName, ...(filter && {filter}), row: key})}>Find similar</a>`}
         <button aria-expanded=${isOpen} onClick=${() => setOpen(!isOpen)}>${isOpen ? 'Show less' : 'Show all'}</button>
       </footer>
     </li>`;
 }
 
-/** `matches` is the result of findMatches, if any. */
-export const Hits = ({db, collection, hits, matches}) => hits.length === 0 ? html`<${Empty}>No row matches.<//>` : html`
+/** `hits` are the result of separateScores, `matches` that of findMatches, if any, and `filter` that of the search. */
+export const Hits = ({db, collection, hits, matches, filter}) => hits.length === 0 ? html`<${Empty}>No row matches.<//>` : html`
   <ol class="hits">
-    ${hits.map((hit, i) => html`<${Hit} db=${db} collection=${collection} hit=${hit} rangesIn=${name => matches?.get(name)?.[i]} />`)}
+    ${hits.map((hit, i) => html`<${Hit} db=${db} collection=${collection} hit=${hit} filter=${filter} rangesIn=${name => matches?.get(name)?.[i]} />`)}
   </ol>`;

@@ -15,23 +15,21 @@ function JobTable({db, route, empty}) {
   return html`<${Loaded} state=${state}>${({records}) => html`
     <${PagedTable} empty=${empty}
       rows=${records.filter(job => !job.dbName || job.dbName === db).sort((a, b) => naturalOrder(b.jobId, a.jobId))} columns=${[
-      ['Job', job => job.jobId, 'key'],
       ['Collection', job => collectionLink(db, job.collectionName), 'key'],
-      ['State', job => html`<${Badge} tone=${tone(job)}>${job.state.replace('RestoreSnapshot', '')}<//>`],
+      ['State', job => html`<${Badge} tone=${tone(job)}>${job.state.replace('RestoreSnapshot', '')}<//><div>${job.reason}</div>`, 'problem'],
       ['Progress', job => tone(job) !== 'bad' && html`<${Progress} value=${job.progress} max="100" label="${job.progress} %" />`],
-      ['Failure', job => job.reason],
+      ['Job', job => job.jobId, 'key'],
     ]} />`}<//>`;
 }
 
 function IndexBuilds() {
   return html`<${Loaded} state=${useLoad(() => api.view('indexes'), [], INTERVAL_MS)}>${({indexes, count}) => html`
     <${PagedTable} rows=${indexes} empty="All flushed rows are indexed." columns=${[
-      ['Database', index => index.database],
       ['Collection', index => collectionLink(index.database, index.collection, 'indexes'), 'key'],
-      ['Index', index => index.index],
+      ['Index', index => html`${index.index}${index.failReason && html` <${Badge} tone="bad">Failed<//><div>${index.failReason}</div>`}`, 'problem'],
       ['Rows', index =>
         html`<${Progress} value=${index.indexedRows} max=${index.totalRows} label="${number(index.indexedRows)} of ${number(index.totalRows)}" />`],
-      ['Failure', index => index.failReason],
+      ['Database', index => index.database],
     ]} />
     ${count > indexes.length && html`<p class="hint">${number(count - indexes.length)} more indexes are being built.</p>`}`}<//>`;
 }

@@ -2,6 +2,7 @@
 
 import * as api from '../api.js';
 import {Card, Chart, Loaded, PagedTable, Progress, Stat, Table, Value, bytes, duration, html, number, timeOfDay, useLoad} from '../ui.js';
+import {Problems} from './cluster.js';
 
 const INTERVAL_MS = 2000;
 const MAX_POINTS = 300;
@@ -63,7 +64,7 @@ async function load() {
 
 function Resources({series}) {
   const ofPool = (name, pool) => sum(series, `elanus_memory_${name}`, labels => labels.pool === pool);
-  const pools = series.get('elanus_memory_limit_bytes').map(sample => sample.labels.pool);
+  const pools = (series.get('elanus_memory_limit_bytes') ?? []).map(sample => sample.labels.pool);
   const size = sum(series, 'elanus_disk_size_bytes'), free = sum(series, 'elanus_disk_free_bytes');
   const usage = (used, limit) => html`<${Progress} value=${used} max=${limit} label="${bytes(used)} of ${bytes(limit)}" />`;
   const ofType = (name, type, status) => number(sum(series, name, labels => labels.task_type === type && labels.status === status));
@@ -134,7 +135,7 @@ function Readings({series, slow, recalls, points}) {
         ['Collection', request => `${request.target.database || 'default'}.${request.target.collection}`, 'key'],
         ['Filter', request => html`<${Value} value=${request.target.filter} />`],
         ['Latency', request => duration(request.tookMs), 'number'],
-        ['Guarantee wait', request => duration(request.waitedMs), 'number'],
+        ['Guarantee wait', request => (request.error && request.waitedMs === 0 ? 'unknown' : duration(request.waitedMs)), 'number'],
         ['Error', request => request.error],
       ]} />
     <//>`;
@@ -144,5 +145,6 @@ export function Overview() {
   return html`
     <h1>Overview</h1>
     <p class="hint">The figures describe this process. The charts begin when the console is opened.</p>
+    <${Problems} />
     <${Loaded} state=${useLoad(load, [], INTERVAL_MS)}>${data => html`<${Readings} ...${data} />`}<//>`;
 }

@@ -6,11 +6,11 @@ import {FilterInput} from '../filters.js';
 import {ENGLISH_MODEL, MULTILINGUAL_MODEL, ModelOffer, localModelOf, useModel} from '../models.js';
 import {isSample, sampleQuestions} from '../sample.js';
 import {FUZZINESS, propertyOf} from '../typos.js';
-import {Card, Empty, Field, Loaded, Select, html, link, useEffect, useLoad, useState} from '../ui.js';
+import {Card, Empty, Field, Loaded, Select, html, link, useLoad, useState} from '../ui.js';
 import {Code} from './code.js';
 import {DatabaseSelect, useCollectionNames} from './collections.js';
 import {Explanation} from './explanation.js';
-import {BM25, Hits, findMatches, withoutMarkup} from './hits.js';
+import {BM25, Hits, findMatches, separateScores, withoutMarkup} from './hits.js';
 import {VectorMap, plottableFields} from './map.js';
 
 // Not a valid name of a field.
@@ -19,6 +19,7 @@ const MIN_CANDIDATES = 50, MIN_WEIGHTED_CANDIDATES = 200;
 const WEIGHTS = new Map([[ENGLISH_MODEL, [1, 0.03, 0.3]], [MULTILINGUAL_MODEL, [1, 0.02, 0.3]]]);
 const HEADINGS = 'the headings above the passage, from elanus import';
 const MAX_SUGGESTIONS = 50;
+const CONSISTENCY_LEVELS = ['Strong', 'Bounded', 'Eventually'];
 const PLACEHOLDERS = {text: 'What are you looking for?', vector: '[0.1, 0.2, …]', row: 'The primary key of a row'};
 
 function queryMembers(mode, query) {
@@ -71,13 +72,13 @@ function titleOf({question, mode, query}, collection, annsFields) {
 async function findHits(db, collection, annsFields, search) {
   const call = searchRequest(db, collection, annsFields, search);
   const {data, explain} = await api.call(call.route, {...call.request, explain: true});
-  const result = {call, explain, hits: data.map(withoutMarkup)};
+  const result = {call, explain, ...await separateScores(db, collection, data.map(withoutMarkup))};
   return search.mode !== 'text' ? result : findMatches(db, collection, annsFields, search.query, result.hits)
     .then(matches => ({...result, matches}), error => ({...result, hint: `Matches are not highlighted: ${error.message}`}));
 }
 
 /** While the search `isWaiting`, its fields are not known yet. */
-function Results({db, collection, search, annsFields, isWaiting, session}) {
+function Results({db, collection, search, attempt, annsFields, isWaiting, session}) {
   const state = useLoad(async () => {
     if (isWaiting) return undefined;
     // Below cluster version 13, the server refuses the default fuzziness. Only an administrator may ask for the version.
@@ -85,16 +86,17 @@ function Results({db, collection, search, annsFields, isWaiting, session}) {
       if (!error.message.includes(FUZZINESS)) throw error;
       return findHits(db, {...collection, properties: [{key: FUZZINESS, value: '0'}]}, annsFields, search);
     });
-  }, [search.attempt, annsFields, isWaiting]);
+  }, [search, attempt, annsFields, isWaiting]);
   // The map stays in place from one search to the next, because its sample and projection are expensive.
   return html`
     <div class="grid">
       <${Card} title=${isWaiting ? 'Hits' : titleOf(search, collection, annsFields)} hint=${state.data?.hint}>
-        <${Loaded} state=${state}>${({hits, matches}) => html`<${Hits} db=${db} collection=${collection} hits=${hits} matches=${matches} />`}<//>
+        <${Loaded} state=${state}>${({hits, matches}) =>
+          html`<${Hits} db=${db} collection=${collection} hits=${hits} matches=${matches} filter=${search.filter} />`}<//>
       <//>
       <div>
         ${plottableFields(collection).length > 0 && html`<${VectorMap} db=${db} collection=${collection} annsField=${annsFields[0]}
-          hitKeys=${state.data?.hits.map(hit => hit[api.keyField(collection)])} />`}
+          hitKeys=${state.data?.hits.flatMap(hit => hit[api.keyField(collection)] ?? [])} />`}
         ${state.data && html`
           <${Explanation} root=${state.data.explain} hint=${annsFields.length > 1 && `Each of ${annsFields.join(', ')} is searched, and the hits are merged.`} />
           <${Code} session=${session} collection=${collection} ...${state.data.call} />`}
@@ -102,18 +104,18 @@ function Results({db, collection, search, annsFields, isWaiting, session}) {
     </div>`;
 }
 
-/** The questions of the sample. If `asksFirst`, the first is asked at once. */
-function Questions({current, asksFirst, onAsk}) {
-  const state = useLoad(sampleQuestions, []);
-  useEffect(() => void (state.data && asksFirst && onAsk(state.data[0])), [state.data]);
-  return html`<${Loaded} state=${state}>${questions => html`
-    <div class="choices">
-      ${questions.map(each => html`<button type="button" aria-pressed=${each.text === current} onClick=${() => onAsk(each)}>${each.text}</button>`)}
-    </div>
-    <small>These questions come with their embeddings, so they are searched by meaning even without the model.</small>`}<//>`;
-}
+/** The questions of the sample. `state` is the result of their load. */
+const Questions = ({state, current, onAsk}) => html`<${Loaded} state=${state}>${questions => html`
+  <div class="choices">
+    ${questions.map(({text}) => html`<button type="button" aria-pressed=${text === current} onClick=${() => onAsk(text)}>${text}</button>`)}
+  </div>
+  <small>These questions come with their embeddings, so they are searched by meaning even without the model.</small>`}<//>`;
 
-function SearchForm({db, collection, row, session}) {
+/**
+ * The search is in `params`, so that Back and a reload keep it: a `text`, a `vector`, a `row` or a `question` of the sample, and
+ * optionally `field`, `filter`, `limit` and `consistency`.
+ */
+function SearchForm({db, collection, params, session}) {
   const local = localModelOf(collection), model = useModel(local.request);
   const fields = collection.fields.filter(api.isVector), forText = fieldsForText(collection);
   const others = forText.filter(name => name !== local.output), usable = model.isMissing && others.length > 0 ? others : forText;
@@ -125,23 +127,37 @@ function SearchForm({db, collection, row, session}) {
   // Until the user chooses a field, it follows the model, so that a search is repeated by meaning when the download ends.
   const blank = {annsField: null, mode: modesOf(first)[0], query: ''};
   const fieldOf = ({annsField}) => annsField ?? first;
-  const [form, setForm] = useState({
-    ...(row === undefined ? blank : {annsField: forRow, mode: 'row', query: row}), filter: '', limit: 10, consistencyLevel: 'Strong',
-  });
-  const [search, setSearch] = useState(row === undefined ? null : {...form, attempt: 0});
+  const fieldFor = (mode, ...preferred) =>
+    [...preferred, null, forRow, ...choices].find(name => (name === null || choices.includes(name)) && modesOf(name ?? first).includes(mode));
+  const modes = Object.keys(PLACEHOLDERS).filter(mode => choices.some(name => modesOf(name).includes(mode)));
+  const given = modes.find(mode => mode in params), address = JSON.stringify(params);
+  const stated = {
+    ...(given ? {annsField: fieldFor(given, params.field, given === 'row' ? forRow : null), mode: given, query: params[given]} : blank),
+    filter: params.filter ?? '', limit: params.limit ?? 10,
+    consistencyLevel: CONSISTENCY_LEVELS.includes(params.consistency) ? params.consistency : CONSISTENCY_LEVELS[0],
+  };
+  const questions = useLoad(async () => (isSample(collection) ? sampleQuestions() : []), []);
+  const question = questions.data?.find(each => each.text === params.question) ?? questions.data?.[0];
+  const search = given ? stated
+    : question && {...stated, annsField: question.annsField, mode: 'vector', query: JSON.stringify(question.vector), question: question.text};
+  const [form, setForm] = useState(stated);
+  preactHooks.useLayoutEffect(() => setForm(stated), [address]);
+  const [attempt, setAttempt] = useState(0);
   const set = changes => setForm(previous => ({...previous, ...changes}));
+  const run = query => {
+    const {filter, limit, consistencyLevel: consistency} = form;
+    const next = link('search', {db, name: collection.collectionName, ...query, ...(filter && {filter}), limit, consistency});
+    if (next === location.hash) setAttempt(attempt + 1);
+    else location.assign(next);
+  };
   const submit = event => {
     event.preventDefault();
-    setSearch({...form, attempt: (search?.attempt ?? 0) + 1});
+    const field = form.mode === 'text' ? form.annsField : fieldOf(form);
+    run({[form.mode]: form.query, ...(field && {field})});
   };
-  const modes = Object.keys(PLACEHOLDERS).filter(mode => choices.some(name => modesOf(name).includes(mode)));
   const setMode = mode => {
     const lacksModel = mode === 'text' && form.annsField === local.output && model.state !== 'Ready';
-    set({mode, annsField: [lacksModel ? null : form.annsField, null, forRow, ...choices].find(name => modesOf(name ?? first).includes(mode))});
-  };
-  const ask = ({text, annsField, vector}) => {
-    if (form.mode !== blank.mode) set(blank);
-    setSearch({...form, annsField, mode: 'vector', query: JSON.stringify(vector), question: text, attempt: (search?.attempt ?? 0) + 1});
+    set({mode, annsField: fieldFor(mode, lacksModel ? null : form.annsField)});
   };
   return html`
     <form class="card" onSubmit=${submit}>
@@ -163,24 +179,24 @@ function SearchForm({db, collection, row, session}) {
         <${Field} label="Limit">
           <input type="number" min="1" max="100" required value=${form.limit} onInput=${event => set({limit: event.target.value})} />
         <//>
-        <${Select} label="Consistency" value=${form.consistencyLevel} options=${['Strong', 'Bounded', 'Eventually']}
+        <${Select} label="Consistency" value=${form.consistencyLevel} options=${CONSISTENCY_LEVELS}
                    onChange=${consistencyLevel => set({consistencyLevel})} />
       </div>
-      ${isSample(collection) && html`<${Questions} current=${search?.question} asksFirst=${!search} onAsk=${ask} />`}
+      ${isSample(collection) && html`<${Questions} state=${questions} current=${search?.question} onAsk=${text => run({question: text})} />`}
     </form>
-    ${search && html`<${Results} db=${db} collection=${collection} search=${search} session=${session}
+    ${search && html`<${Results} db=${db} collection=${collection} search=${search} attempt=${attempt} session=${session}
       annsFields=${fieldOf(search) === HYBRID ? usable : [fieldOf(search)]} isWaiting=${search.mode === 'text' && model.isPending} />`}`;
 }
 
-function CollectionSearch({db, name, row, session}) {
+function CollectionSearch({db, name, params, session}) {
   const state = useLoad(() => api.rest('collections/describe', {dbName: db, collectionName: name}), [db, name], 5000);
   if (state.data && !api.isLoaded(state.data)) return html`<${NotLoaded} db=${db} collection=${state.data} />`;
   return html`<${Loaded} state=${state}>${collection => (collection.fields.some(api.isVector)
-    ? html`<${SearchForm} key=${`${collection.collectionID}/${row}`} db=${db} collection=${collection} row=${row} session=${session} />`
+    ? html`<${SearchForm} key=${collection.collectionID} db=${db} collection=${collection} params=${params} session=${session} />`
     : html`<${Empty}>The vectors of this collection are in struct arrays, which the console cannot search.<//>`)}<//>`;
 }
 
-export function Search({params: {db = 'default', name: chosen, row}, session}) {
+export function Search({params: {db = 'default', name: chosen, ...params}, session}) {
   const names = useCollectionNames(db);
   const [typed, setTyped] = useState(null);
   const name = chosen ?? names.data?.[0];
@@ -200,5 +216,5 @@ export function Search({params: {db = 'default', name: chosen, row}, session}) {
     </div>
     ${name === undefined
       ? html`<${Loaded} state=${names}>${() => html`<${Empty}>This database has no collection to search. <a href=${link('collections', {db})}>Load the sample or create one.</a><//>`}<//>`
-      : html`<${CollectionSearch} db=${db} name=${name} row=${row} session=${session} />`}`;
+      : html`<${CollectionSearch} db=${db} name=${name} params=${params} session=${session} />`}`;
 }

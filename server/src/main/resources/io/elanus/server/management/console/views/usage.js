@@ -26,6 +26,7 @@ const USAGE_COLUMNS = [
 
 function Report({total, collections, users, unreachable, order, session}) {
   const sorted = rows => rows.toSorted((a, b) => ORDERS[order](b) - ORDERS[order](a));
+  const visible = session.admin ? '' : ' that you may see';
   const name = ({database: db, name}) =>
     (session.dataUnavailable ? `${db}.${name}` : html`<a href=${link('collection', {db, name})}>${db}.${name}</a>`);
   return html`
@@ -36,17 +37,18 @@ function Report({total, collections, users, unreachable, order, session}) {
       <${Stat} label="Errors/s">${number(total.errors)}<//>
       <${Stat} label="Mean latency">${latency(total)}<//>
     </dl>
-    <${Card} title="Collections" hint="The busiest and the largest. Rows and sizes are those of flushed segments, including deleted rows.">
-      <${PagedTable} rows=${sorted(collections)} empty="No collection has recent requests or flushed rows." columns=${[
+    <${Card} title="Collections" hint="The busiest and the largest${session.admin ? '' : ' of those on which you have a privilege'}.
+        Rows and sizes are those of flushed segments, so they omit the newest rows and include deleted ones.">
+      <${PagedTable} rows=${sorted(collections)} empty="No collection${visible} has recent requests or flushed rows." columns=${[
         ['Collection', name, 'key'],
         ...USAGE_COLUMNS,
         ['Rows', row => number(row.rows), 'number'],
         ['Size', row => bytes(row.bytes), 'number'],
       ]} />
     <//>
-    <${Card} title="Users">
+    <${Card} title="Users" hint=${!session.admin && 'Other users are listed only if you have the privilege SelectUser on them.'}>
       <${PagedTable} rows=${sorted(users)} columns=${[['User', row => row.user, 'key'], ...USAGE_COLUMNS]}
-                     empty=${session.user ? 'No user has recent requests.' : 'Requests have no users, because authorization is disabled.'} />
+                     empty=${session.user ? `No user${visible} has recent requests.` : 'Requests have no users, because authorization is disabled.'} />
     <//>`;
 }
 
@@ -55,7 +57,7 @@ export function Usage({session}) {
   const report = useLoad(() => api.get('/api/v1/_cluster/usage'), [], INTERVAL_MS);
   return html`
     <h1>Usage</h1>
-    <p class="hint">The load of the last 20 to 40 seconds, on all processes.</p>
+    <p class="hint">The load of the last 20 to 40 seconds, on all processes. Failed logins are not counted.</p>
     <div class="toolbar"><${Select} label="Sort by" value=${order} options=${Object.keys(ORDERS)} onChange=${setOrder} /></div>
     <${Loaded} state=${report}>${data => html`<${Report} ...${data} order=${order} session=${session} />`}<//>`;
 }
