@@ -1039,6 +1039,40 @@ def test_a_stored_distance_is_shown_beside_the_score(page: Page, cinema: Server,
     expect(page.locator(".hits dt:text-is('distance') + dd")).to_have_text(["12 km"])
 
 
+def test_rows_under_policies_need_a_principal(page: Page, cinema: Server, shop: dict[str, str]) -> None:
+    name, own = shop | {"collectionName": "tenants"}, "tenant == $current_principal"
+    cinema.rest("collections/create", dimension=2, **name)
+    cinema.rest("collections/fields/add", **name,
+                schema={"fieldName": "tenant", "dataType": "VarChar", "nullable": True, "elementTypeParams": {"max_length": 100}})
+    cinema.rest("entities/insert", data=[{"id": key, "vector": [1, key], "tenant": HOSTILE if key == 0 else "zenith"} for key in range(3)],
+                **name)
+    cinema.rest("row_policies/create", policyName="own", actions=["query", "search", "insert", "upsert"], usingExpr=own, checkExpr=own,
+                **name)
+    cinema.rest("collections/alter_properties", properties={"rls.enabled": True}, **name)
+    visit(page, cinema, address("collection", name))
+    expect(page.get_by_text("Name a principal")).to_be_visible()
+    page.get_by_label("Principal").fill(HOSTILE)
+    page.keyboard.press("Enter")
+    edits = page.get_by_role("button", name="Edit")
+    expect(edits).to_have_count(1)
+    press(page, "Edit")
+    expect(submit(page, "Save", vector="[7, 7]")).to_be_hidden()
+    press(page, "Insert row")
+    expect(submit(page, "Insert", id="9", vector="[1, 1]", tenant="zenith").get_by_role("alert")).to_contain_text("polic")
+    expect(submit(page, "Insert", tenant=HOSTILE)).to_be_hidden()
+    expect(edits).to_have_count(2)
+    screenshot(page, "principal")
+
+    page.get_by_role("link", name="Find similar").first.click()
+    expect_map(page, "2 points, 2 of them hits")
+    expect(page.get_by_role("region", name="Code")).to_contain_text(f"rls_principal={json.dumps(HOSTILE)}")
+    press(page, "curl")
+    command = page.get_by_role("region", name="Code").inner_text()
+    assert len(json.loads(subprocess.check_output(["sh", "-c", command], env=os.environ | {"ELANUS_TOKEN": cinema.token}))["data"]) == 2
+    page.get_by_label("Skip the policies").check()
+    expect(page.locator(".hits li")).to_have_count(4)
+
+
 def test_every_view_recovers_from_an_outage(page: Page, cinema: Server, shop: dict[str, str]) -> None:
     tolerate_failed_requests(page)
     page.clock.install()

@@ -5,7 +5,7 @@ import {noteFailure, noteRequest, noteResponse, outageStartMs} from './outage.js
 import {parseExactly} from './values.js';
 
 const BASE = '/api/v1/_console/';
-const CREDENTIALS = 'elanus.authorization';
+const CREDENTIALS = 'elanus.authorization', CLAIM = 'elanus.claim';
 const NEED_AUTHENTICATE = 1800;
 const TIMEOUT_MS = 60_000;
 
@@ -112,7 +112,18 @@ export const openApi = () => get(BASE + 'openapi.json');
 /** Sends JSON text to a route of the REST API and returns the text of the response, whatever its code. */
 export const send = (route, body) => fetchText(BASE + 'rest/' + route, body);
 
-const post = (route, body, parser, headers) => get(BASE + 'rest/' + route, body, parser, headers);
+/** Returns the members by which the requests for the rows of a collection pass its row policies: {rlsPrincipal}, {skipRls} or {}. */
+export const claimOf = (dbName, {collectionName}) => JSON.parse(sessionStorage.getItem(`${CLAIM}.${dbName}.${collectionName}`) ?? '{}');
+
+/** Keeps the result of claimOf until the tab is closed. */
+export const setClaim = (dbName, {collectionName}, claim) => sessionStorage.setItem(`${CLAIM}.${dbName}.${collectionName}`, JSON.stringify(claim));
+
+/** The claim is added to the text of the request, because parsing and writing it again would round large integers. */
+function post(route, body, parser, headers) {
+  const request = route.startsWith('entities/') && JSON.parse(body);
+  const members = request ? JSON.stringify(claimOf(request.dbName, request)).slice(1, -1) : '';
+  return get(BASE + 'rest/' + route, members ? `{${members},${body.slice(1)}` : body, parser, headers);
+}
 
 /** Calls a route of the REST API and returns the whole response. */
 export const call = (route, request = {}) => post(route, JSON.stringify(request));
@@ -134,16 +145,19 @@ export async function metrics() {
   return series;
 }
 
+/** Returns the number of rows that a query can return. */
+export async function countVisibleRows(dbName, {collectionName}) {
+  const [row] = await rest('entities/query', {dbName, collectionName, outputFields: ['count(*)'], consistencyLevel: 'Strong'});
+  return row['count(*)'];
+}
+
 /** Returns the number of rows, which is exact if the collection is open and otherwise includes deleted rows. */
 export async function countRows(dbName, collection) {
-  const request = {dbName, collectionName: collection.collectionName};
-  // A query would reopen an idle collection, omit released partitions, and need a principal under row policies.
-  const hasPolicies = collection.properties?.some(({key, value}) => key === 'rls.enabled' && /^(true|t|1)$/i.test(value));
-  if (!isLoaded(collection) || collection.closed || collection.partlyLoaded || hasPolicies) {
-    return {rows: (await rest('collections/get_stats', request)).rowCount, exact: false};
+  // A query would reopen an idle collection, omit released partitions, and count only one principal's rows.
+  if (!isLoaded(collection) || collection.closed || collection.partlyLoaded || hasPolicies(collection)) {
+    return {rows: (await rest('collections/get_stats', {dbName, collectionName: collection.collectionName})).rowCount, exact: false};
   }
-  const [row] = await rest('entities/query', {...request, outputFields: ['count(*)'], consistencyLevel: 'Strong'});
-  return {rows: row['count(*)'], exact: true};
+  return {rows: await countVisibleRows(dbName, collection), exact: true};
 }
 
 /** Returns the members of a request that select the rows with the primary `keys`. */
@@ -195,7 +209,8 @@ export const embeddedFields = ({functions}) => functions.filter(each => each.typ
 
 export const paramOf = (field, key) => Number(field.params?.find(param => param.key === key)?.value ?? 0);
 export const dimensionOf = field => paramOf(field, 'dim');
-export const isEnabled = ({properties}, key) => properties.some(each => each.key === key && /^(t|true|1)$/i.test(each.value));
+export const isEnabled = ({properties}, key) => properties?.some(each => each.key === key && /^(t|true|1)$/i.test(each.value));
+export const hasPolicies = collection => isEnabled(collection, 'rls.enabled');
 export const isText = field => ['VarChar', 'Text', 'Timestamptz', 'Geometry'].includes(field.type);
 export const isOptional = field => field.nullable || field.defaultValue !== undefined;
 export const isLoaded = collection => collection.load === 'LoadStateLoaded';

@@ -34,7 +34,8 @@ function python({uri, needsToken, route, request, typeOf, keyType}) {
 client = pymilvus.MilvusClient(${quote(uri)}, db_name=${quote(request.dbName)}${needsToken ? `, token=os.environ["${TOKEN_VARIABLE}"]` : ''})
 results = client.${route.split('/')[1]}(
 ${indent([`${quote(request.collectionName)},`, ...members, `limit=${request.limit},`, `output_fields=[${names(request.outputFields)}],`,
-    `consistency_level=${quote(request.consistencyLevel)},`], 4)}
+    `consistency_level=${quote(request.consistencyLevel)},`, request.rlsPrincipal && `rls_principal=${quote(request.rlsPrincipal)},`,
+    request.skipRls && 'skip_rls=True,'], 4)}
 )
 for hit in results[0]:
     print(hit)`;
@@ -111,19 +112,24 @@ export function Code({session, collection, route, request}) {
   const [copied, setCopied] = useState();
   const [generate, requirement] = LANGUAGES[language];
   const needsToken = session.user !== '';
+  const claim = api.hasPolicies(collection) ? api.claimOf(request.dbName, collection) : {}, hasClaim = Object.keys(claim).length > 0;
   const code = generate({
-    uri: api.clientUri(session), needsToken, route, request: decoded(request, collection),
+    uri: api.clientUri(session), needsToken, route, request: decoded({...request, ...claim}, collection),
     typeOf: name => collection.fields.find(field => field.name === name)?.type,
     keyType: collection.fields.find(field => field.primaryKey).type,
   });
   return html`
     <${Card} title="The same search in code">
       <div class="choices">
-        ${Object.keys(LANGUAGES).map(name => html`<button aria-pressed=${name === language} onClick=${() => setLanguage(name)}>${name}</button>`)}
+        ${Object.keys(LANGUAGES).filter(name => !hasClaim || name !== 'Java').map(name =>
+          html`<button aria-pressed=${name === language} onClick=${() => setLanguage(name)}>${name}</button>`)}
         ${navigator.clipboard && html`
           <button class="end" onClick=${() => navigator.clipboard.writeText(code).then(() => setCopied(code))}>${copied === code ? 'Copied' : 'Copy'}</button>`}
       </div>
       <pre class="code" role="region" aria-label="Code" tabindex="0">${code}</pre>
-      <small>${requirement} ${needsToken && `Set the variable ${TOKEN_VARIABLE} to ${session.user}:PASSWORD.`}</small>
+      <small>
+        ${requirement} ${hasClaim && 'Row policies need pymilvus 3; the Java SDK 2.6 lacks them. '}
+        ${needsToken && `Set the variable ${TOKEN_VARIABLE} to ${session.user}:PASSWORD.`}
+      </small>
     <//>`;
 }

@@ -4,6 +4,7 @@ import {Actions, NotLoaded} from '../actions.js';
 import * as api from '../api.js';
 import {FilterInput} from '../filters.js';
 import {DeleteRow, RowForm} from '../forms.js';
+import {AsPrincipal} from '../principal.js';
 import {Badge, Card, Empty, Loaded, PAGE, PagedTable, Pager, Progress, Stat, Table, html, link, number, rowColumns, useLoad,
   useState} from '../ui.js';
 import {AddFile} from './add-file.js';
@@ -137,6 +138,12 @@ const MapTab = ({db, collection}) => (plottableFields(collection).length > 0
 
 const TABS = new Map([['rows', Rows], ['map', MapTab], ['schema', Schema], ['indexes', Indexes], ['segments', Segments]]);
 
+function Tab({name, ...props}) {
+  const {db, collection} = props, content = html`<${TABS.get(name)} ...${props} />`;
+  if (!['rows', 'map'].includes(name)) return content;
+  return html`<${api.isLoaded(collection) ? AsPrincipal : NotLoaded} db=${db} collection=${collection}>${content}<//>`;
+}
+
 /** Any user may describe a collection, but only one with a grant on it finds it in the list. */
 async function describe(request) {
   const {dbName, collectionName} = request;
@@ -174,7 +181,7 @@ export function Collection({params: {db = 'default', name = '', tab, filter = ''
           html`<a href=${link('collection', {db, name, tab: key})} aria-current=${key === current ? 'page' : null}>${key}</a>`)}
         <a href=${link('search', {db, name})}>search</a>
       </nav>
-      <${['rows', 'map'].includes(current) && !api.isLoaded(collection) ? NotLoaded : TABS.get(current)}
-        key=${collection.collectionID} db=${db} request=${request} collection=${collection} count=${count} filter=${filter} session=${session} />`}
+      <${Tab} key=${collection.collectionID} name=${current} db=${db} request=${request} collection=${collection} count=${count}
+              filter=${filter} session=${session} />`}
     <//>`;
 }

@@ -23,7 +23,7 @@ export function LoadState({collection}) {
 export function RowCount({count}) {
   if (count instanceof Error) return html`<span class="muted" title=${count.message}>unavailable</span>`;
   return count.exact ? number(count.rows) : html`
-    <span title="The collection is idle or not loaded, so deleted rows are counted until a compaction removes them.">
+    <span title="The collection is idle, is not loaded or has row policies, so deleted rows are counted until a compaction removes them.">
       ${number(count.rows)} <span class="muted">stored</span>
     </span>`;
 }

@@ -20,7 +20,7 @@ export const plottableFields = collection => collection.fields.filter(field => a
 /** Returns the rows of a random sample with their keys and vectors, and the number of all rows. */
 async function readSample(db, collection, field) {
   const limit = Math.min(MAX_ROWS, Math.floor(MAX_COORDINATES / api.dimensionOf(field)));
-  const {rows: total} = await api.countRows(db, collection);
+  const total = await api.countVisibleRows(db, collection);
   const rows = await api.rest('entities/query', {
     dbName: db, collectionName: collection.collectionName, outputFields: [field.name], limit, consistencyLevel: 'Strong',
     filter: total > limit ? `random_sample(${(limit / total).toFixed(12)})` : '',

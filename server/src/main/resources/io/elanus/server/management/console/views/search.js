@@ -4,6 +4,7 @@ import {NotLoaded} from '../actions.js';
 import * as api from '../api.js';
 import {FilterInput} from '../filters.js';
 import {ENGLISH_MODEL, MULTILINGUAL_MODEL, ModelOffer, localModelOf, useModel} from '../models.js';
+import {AsPrincipal} from '../principal.js';
 import {isSample, sampleQuestions} from '../sample.js';
 import {FUZZINESS, propertyOf} from '../typos.js';
 import {Card, Empty, Field, Loaded, Select, html, link, useLoad, useState} from '../ui.js';
@@ -192,7 +193,10 @@ function CollectionSearch({db, name, params, session}) {
   const state = useLoad(() => api.rest('collections/describe', {dbName: db, collectionName: name}), [db, name], 5000);
   if (state.data && !api.isLoaded(state.data)) return html`<${NotLoaded} db=${db} collection=${state.data} />`;
   return html`<${Loaded} state=${state}>${collection => (collection.fields.some(api.isVector)
-    ? html`<${SearchForm} key=${collection.collectionID} db=${db} collection=${collection} params=${params} session=${session} />`
+    ? html`
+      <${AsPrincipal} db=${db} collection=${collection}>
+        <${SearchForm} key=${collection.collectionID} db=${db} collection=${collection} params=${params} session=${session} />
+      <//>`
     : html`<${Empty}>The vectors of this collection are in struct arrays, which the console cannot search.<//>`)}<//>`;
 }
 
