@@ -230,7 +230,8 @@ def test_channels_show_a_read_that_waits_for_its_guarantee(page, site):
 
 def test_a_read_that_times_out_shows_its_guarantee_wait(page: Page, site: Server) -> None:
     read = {"collectionName": "birds", "filter": "id == 4711", "guaranteeTimestamp": str(int(time.time() + 600) * 1000 << 18)}
-    assert rest.post(site.uri, "entities/query", read, {"Authorization": f"Bearer {site.token}", "Request-Timeout": "1"})["code"]
+    with pytest.raises(CallFailed):
+        rest.call(site.uri, "entities/query", read, {"Authorization": f"Bearer {site.token}", "Request-Timeout": "1"})
     visit(page, site, "overview")
     latency, wait, error = (row(page, "id == 4711").get_by_role("cell").nth(i).inner_text() for i in (5, 6, 7))
     # The proxy's own deadline can pass before the shard's error arrives.
@@ -395,7 +396,7 @@ def test_actions_take_effect_only_when_confirmed(page, site):
     assert site.rest("collections/list", dbName="work") == []
     screenshot(page, "dropped")
     site.rest("collections/create", dimension=2, **notes)
-    expect(act(page, "Undrop").get_by_role("alert")).to_have_text(re.compile("under another name$"))
+    expect(act(page, "Undrop").get_by_role("alert")).to_contain_text(re.compile("under another name(?!.*--as)"))
     submit(page, "Undrop", newCollectionName="restored")
     page.get_by_role("link", name="restored").click()
     act(page, "Load")
@@ -1165,7 +1166,8 @@ def test_a_file_in_the_place_of_the_segments_is_named(page: Page, tmp_path: Path
         server.put_object("segments", b"")
         server.rest("collections/create", collectionName="stuck", dimension=2)
         server.rest("entities/insert", collectionName="stuck", data=[{"id": 1, "vector": [1, 0]}])
-        rest.post(server.uri, "collections/flush", {"collectionName": "stuck"}, {"Request-Timeout": "1"})
+        with contextlib.suppress(CallFailed):
+            rest.call(server.uri, "collections/flush", {"collectionName": "stuck"}, {"Request-Timeout": "1"})
         visit(page, server)
         expect_problem(page, "flushing is failing: a file and a directory have the same path")
 
