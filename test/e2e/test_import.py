@@ -258,14 +258,38 @@ def test_appended_columns_keep_their_types(server, tmp_path):
 
 
 def test_an_export_is_private_and_does_not_revive_expired_rows(server, tmp_path):
-    server.rest("collections/create", collectionName="brief", dimension=2, properties={"collection.ttl.seconds": "1"})
+    server.rest("collections/create", collectionName="brief", dimension=2, properties={"collection.ttl.seconds": "3600"})
+    server.rest("entities/insert", collectionName="brief", data=[{"id": 1, "vector": [1, 0]}])
     server.run("export", "brief", "--output", tmp_path / "a.parquet")
     assert [file.stat().st_mode & 0o777 for file in tmp_path.iterdir()] == [0o600]
-    server.rest("entities/insert", collectionName="brief", data=[{"id": 1, "vector": [1, 0]}])
-    wait_for("the expiry of a later row", lambda: not server.rows("brief"))
     command = "import", tmp_path / "a.parquet", "--collection", "revived"
     assert "--revive" in server.run(*command, status=1).stderr
-    server.run(*command, "--revive")
+    assert server.json(*command, "--revive")["rows"] == 1
+
+    (tmp_path / "a.csv").write_text('id,vector,until\n1,"[1,0]",2999-01-01\n')
+    server.run("import", tmp_path / "a.csv", "--collection", "dated", "--type", "until=Timestamptz")
+    server.rest("collections/alter_properties", collectionName="dated", properties={"ttl_field": "until"})
+    server.run("export", "dated", "--output", tmp_path / "b.parquet")
+    command = "import", tmp_path / "b.parquet", "--collection", "dated_copy"
+    server.run(*command)
+    server.rest("collections/drop_properties", collectionName="dated_copy", propertyKeys=["ttl_field"])
+    assert "--revive" in server.run(*command, "--append", status=1).stderr
+
+
+def test_a_synchronization_removes_a_row_whose_key_has_a_separator(server, tmp_path):
+    command = "import", tmp_path / "a.csv", "--collection", "grouped", "--sync"
+    for keys in range(3), range(2):
+        (tmp_path / "a.csv").write_text("id;vector\n" + "".join(f"1 00{key};[1,0]\n" for key in keys))
+        server.run(*command)
+    assert [row["id"] for row in server.rows("grouped")] == [1000, 1001]
+
+
+def test_an_appended_list_of_large_integers_is_not_rounded(server, tmp_path):
+    command = "import", tmp_path / "a.jsonl", "--collection", "counts"
+    (tmp_path / "a.jsonl").write_text(json.dumps({"id": 1, "x": [0.5] * 16}))
+    assert "rounded to 32-bit floats" in server.run(*command).stderr
+    (tmp_path / "a.jsonl").write_text(json.dumps({"id": 2, "x": [2**24 + 1] * 16}))
+    assert "cannot hold" in server.run(*command, "--append", status=1).stderr
 
 
 GOOD_ROWS = 25_000  # More than the sample and than a batch, so rows have been written before the bad one.

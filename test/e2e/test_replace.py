@@ -89,7 +89,7 @@ def test_a_declared_collection_stays_the_same(server, run, tmp_path, name):
     server.run("export", name, "--output", tmp_path / "all.parquet")
     alter(server, name, **{"elanus.history.seconds": "60"})
     before = definition(server, name)
-    notes = server.run("import", tmp_path / "all.parquet", "--collection", name, "--replace").stderr
+    notes = server.run("import", tmp_path / "all.parquet", "--collection", name, "--replace", "--revive").stderr
     assert definition(server, name) == before and WARNING not in notes and "elanus.history.seconds changes from 0 to 60" in notes
 
     assert "line 1" in run(name, [row | {"text": "x" * 51}], "--replace", status=1)

@@ -3,7 +3,6 @@ package io.elanus.cli;
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.PropertyKeys;
-import io.elanus.base.time.HybridTs;
 import io.elanus.cli.client.CollectionDefinition;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.Page;
@@ -29,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.JsonNodeFactory;
 
 /// `elanus export`: writes a snapshot of a collection to a Parquet file.
-final class ExportCommand implements Command {
+final class ExportCommand implements RowCommand {
   @Override
   public String help() {
     return """
@@ -48,11 +47,6 @@ final class ExportCommand implements Command {
   @Override
   public List<String> parameters() {
     return List.of("COLLECTION");
-  }
-
-  @Override
-  public List<String> options() {
-    return List.of("db=", "principal=", "skip-rls", "json", "output=", "filter=", "force");
   }
 
   @Override
@@ -79,9 +73,7 @@ final class ExportCommand implements Command {
               file.toAbsolutePath().getParent(), file.getFileName() + ".partial");
       invocation.onAbort(() -> remove(directory));
       Path partial = directory.resolve("rows");
-      long timeMs = new HybridTs(collection.allocTimestamp()).physicalMs();
-      long rows =
-          write(invocation, collection, definition, new ExportFile(partial, definition, timeMs));
+      long rows = write(invocation, collection, definition, new ExportFile(partial, definition));
       publish(partial, file, rows, invocation.has("force"));
       remove(directory);
       invocation
@@ -173,7 +165,7 @@ final class ExportCommand implements Command {
       invocation
           .terminal()
           .note(
-              "warning: 'elanus import' restarts the time to live of the rows, and rejects the file once they have all expired");
+              "warning: the file does not say when its rows expire, so 'elanus import' needs --revive; 'elanus backup' keeps their time to live");
     }
     if (problem.get() != null) {
       invocation

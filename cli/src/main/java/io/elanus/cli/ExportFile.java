@@ -20,7 +20,6 @@ import io.elanus.base.fs.NativeLibraries;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.schema.StructSchema;
 import io.elanus.cli.client.CollectionDefinition;
 import io.elanus.cli.client.Page;
@@ -62,8 +61,7 @@ final class ExportFile {
   private final boolean hasPartitions;
   private final ParquetFileWriter writer;
 
-  /// Starts a file of the rows at `timeMs`.
-  ExportFile(Path file, CollectionDefinition definition, long timeMs) throws IOException {
+  ExportFile(Path file, CollectionDefinition definition) throws IOException {
     loadCodec();
     schema = definition.schema();
     hasPartitions = definition.partitions().size() > 1;
@@ -79,10 +77,6 @@ final class ExportFile {
         .forEach(field -> config.encoding(field.name() + ELEMENT, ColumnEncoding.PLAIN));
     writer = ParquetFileWriter.create(OutputFile.of(file), layout(), config.build());
     writer.keyValueMetadata(CollectionDefinition.METADATA_KEY, definition.encode());
-    long ttlMs = PropertyKeys.ttlMs(definition.properties());
-    if (ttlMs > 0 && timeMs > 0) {
-      writer.keyValueMetadata(CollectionDefinition.EXPIRY_KEY, Long.toString(timeMs + ttlMs));
-    }
   }
 
   /// The writer would load the library only when it has read a whole row group.

@@ -7,7 +7,7 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /// `elanus query`: prints or counts the rows that match a filter.
-final class QueryCommand implements Command {
+final class QueryCommand implements RowCommand {
   @Override
   public String help() {
     return """
@@ -26,12 +26,6 @@ final class QueryCommand implements Command {
   @Override
   public List<String> parameters() {
     return List.of("COLLECTION", "[FILTER]");
-  }
-
-  @Override
-  public List<String> options() {
-    return List.of(
-        "db=", "principal=", "skip-rls", "json", "filter=", "limit=", "output=", "count");
   }
 
   @Override

@@ -21,7 +21,7 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /// `elanus search`: searches a collection by text or by vector.
-final class SearchCommand implements Command {
+final class SearchCommand implements RowCommand {
 
   /// The member of a REST hit that holds its score, even if a field has that name.
   private static final String SCORE = "distance";
@@ -68,20 +68,6 @@ final class SearchCommand implements Command {
   @Override
   public List<String> parameters() {
     return List.of("COLLECTION", "QUERY");
-  }
-
-  @Override
-  public List<String> options() {
-    return List.of(
-        "db=",
-        "principal=",
-        "skip-rls",
-        "json",
-        "limit=",
-        "filter=",
-        "field=",
-        "fuzziness=",
-        "output=");
   }
 
   @Override

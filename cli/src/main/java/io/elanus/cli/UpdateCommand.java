@@ -9,7 +9,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /// `elanus update`: changes fields of the rows that match a filter.
-final class UpdateCommand implements Command {
+final class UpdateCommand implements RowCommand {
   private static final String EXPECTED_VALUES =
       "VALUES must be a JSON object, such as '{\"price\": 5}'";
 
@@ -29,11 +29,6 @@ final class UpdateCommand implements Command {
   @Override
   public List<String> parameters() {
     return List.of("COLLECTION", "FILTER", "VALUES");
-  }
-
-  @Override
-  public List<String> options() {
-    return List.of("db=", "principal=", "skip-rls", "json", "partition=");
   }
 
   @Override

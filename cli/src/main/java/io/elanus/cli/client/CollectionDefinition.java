@@ -48,10 +48,6 @@ public record CollectionDefinition(
   /// The key of [#encode] in the metadata of an exported file.
   public static final String METADATA_KEY = "elanus.collection";
 
-  /// The key, in the same metadata, of the time in epoch milliseconds at which the time to live of
-  /// all rows has ended.
-  public static final String EXPIRY_KEY = "elanus.expiry";
-
   /// The column of an exported file that holds the partition of each row.
   public static final String PARTITION_COLUMN = "$partition";
 

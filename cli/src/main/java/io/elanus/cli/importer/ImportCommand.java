@@ -2,10 +2,10 @@ package io.elanus.cli.importer;
 
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.base.time.HybridTs;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.cli.CollectionsCommand;
-import io.elanus.cli.Command;
 import io.elanus.cli.Invocation;
+import io.elanus.cli.RowCommand;
 import io.elanus.cli.ServerModels;
 import io.elanus.cli.UsageException;
 import io.elanus.cli.client.CollectionDefinition;
@@ -24,13 +24,11 @@ import io.elanus.wire.meta.WritePolicy;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.time.Instant;
 import java.util.HexFormat;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -45,7 +43,7 @@ import tools.jackson.databind.node.StringNode;
 /// The rows go to a staging collection, which is renamed once it is complete. The target therefore
 /// has all rows or does not exist, even if the command is killed. Only a [Synchronizer] and
 /// `--append` write to the target itself.
-public final class ImportCommand implements Command {
+public final class ImportCommand implements RowCommand {
   private static final String STAGING_INFIX = "__importing_";
 
   /// Leaves room for the rest of the staging name within the limit of 255 characters.
@@ -95,7 +93,8 @@ public final class ImportCommand implements Command {
       --type COLUMN=TYPE     Overrides an inferred type, such as zip=VarChar. Can be repeated. Naming
                              the type of an existing field lets it round, and take 007 for 7.
       --metric NAME          COSINE (default), L2 or IP.
-      --encoding NAME        The encoding of all text files, such as windows-1252 (default: UTF-8).
+      --encoding NAME        The encoding of the text files, such as windows-1252 (default: UTF-8). In a
+                             directory, files that it would garble are skipped.
       --delimiter CHARACTER  The separator in CSV files, or tab (default: detected).
       --header yes|no        Whether the first row of CSV files names the columns (default: detected).
       --skip-lines N         The number of title or comment lines at the top of CSV files (default: detected).
@@ -104,7 +103,7 @@ public final class ImportCommand implements Command {
       --decimal point|comma  The decimal mark in CSV files (default: detected for each column).
       --quotes yes|no        Whether double quotes enclose values in CSV files (default: yes).
       --skip-invalid         Omits the rows with an invalid value or a repeated key instead of failing.
-      --revive               Imports an export whose rows have all outlived their time to live.
+      --revive               Imports an export although its rows would expire later than in their collection.
       --dry-run              Prints the schema and checks every row, but changes nothing.
       --replace              Replaces an existing collection of that name once the new one is complete. Its
                              definition, aliases and grants are kept, unless an option or the input
@@ -117,48 +116,6 @@ public final class ImportCommand implements Command {
   @Override
   public List<String> parameters() {
     return List.of("PATH");
-  }
-
-  @Override
-  public List<String> options() {
-    return List.of(
-        "db=",
-        "principal=",
-        "skip-rls",
-        "json",
-        "collection=",
-        "include=",
-        "exclude=",
-        "no-ignore",
-        "reselect",
-        "allow-secrets",
-        "as=",
-        "rows=",
-        "null=",
-        "omit=",
-        "embed=",
-        "model=",
-        "primary-key=",
-        "auto-id",
-        "type=",
-        "metric=",
-        "delimiter=",
-        "quotes=",
-        "analyzer=",
-        "skip-invalid",
-        "revive",
-        "dry-run",
-        "replace",
-        "append",
-        "sync",
-        "yes",
-        "split",
-        "header=",
-        "skip-lines=",
-        "skip-footer=",
-        "fill-short-rows",
-        "decimal=",
-        "encoding=");
   }
 
   @Override
@@ -192,6 +149,7 @@ public final class ImportCommand implements Command {
       definition = options.successor(replacement, definition, exported != null, selection);
       replacement.report(target, definition, exported, terminal);
     }
+    checkExpiry(invocation, input, definition);
     CollectionSchema schema = definition.schema();
     if (!terminal.json() && !(syncs && exists)) {
       terminal.out().println(SchemaReport.table(schema) + System.lineSeparator());
@@ -240,6 +198,21 @@ public final class ImportCommand implements Command {
     printResult(json.set("fields", SchemaReport.json(schema)), summary, writer, terminal);
     noteKeptRows(kept, terminal);
     return kept.isEmpty();
+  }
+
+  /// Rejects exported rows that would outlive their originals. No query returns the time at which a
+  /// row was written, and no insert sets it, so only a `ttl_field` of both collections keeps that.
+  private static void checkExpiry(Invocation invocation, Input input, CollectionDefinition target) {
+    String field = target.properties().get(PropertyKeys.TTL_FIELD);
+    if (!invocation.has("revive")
+        && input
+            .exportedCollections()
+            .filter(CollectionDefinition::hasTimeToLive)
+            .anyMatch(source ->
+                field == null || !field.equals(source.properties().get(PropertyKeys.TTL_FIELD)))) {
+      throw new CommandException(
+          "the exported rows have a time to live that the import cannot keep, so expired ones would return; --revive imports them as new rows, and 'elanus backup' makes a copy that keeps their expiry");
+    }
   }
 
   /// Makes the columns without a field keep the types that they have in the rows of `target`.
@@ -414,13 +387,6 @@ public final class ImportCommand implements Command {
   private static void checkTarget(Invocation invocation, RemoteCollection target, Input input) {
     invocation.checkExclusive("append", "replace");
     invocation.checkExclusive("append", "sync");
-    OptionalLong expiryMs = invocation.has("revive") ? OptionalLong.empty() : input.expiryMs();
-    if (expiryMs.isPresent()
-        && expiryMs.getAsLong() <= new HybridTs(target.allocTimestamp()).physicalMs()) {
-      throw new CommandException(
-          "the exported rows had all expired by %s; --revive imports them with a new time to live"
-              .formatted(Instant.ofEpochMilli(expiryMs.getAsLong())));
-    }
     if (invocation.has("yes")
         && !invocation.has("sync")
         && !invocation.has("replace")
@@ -447,19 +413,15 @@ public final class ImportCommand implements Command {
   }
 
   private static ReadOptions readOptions(Invocation invocation) {
-    String delimiter = invocation.option("delimiter");
-    if (delimiter != null && !delimiter.matches("tab|[\\x01-\\uffff&&[^\"\\r\\n]]")) {
-      throw new UsageException("--delimiter needs one character, or tab");
-    }
+    String delimiter =
+        option(
+            invocation, "delimiter", "tab|[\\x01-\\uffff&&[^\"\\r\\n]]", "one character, or tab");
     String name = invocation.option("encoding");
     Charset encoding = name == null ? null : Charset.forName(name, /* fallback= */ null);
     if (name != null && encoding == null) {
       throw new UsageException("--encoding needs a name such as UTF-8, windows-1252 or GB18030");
     }
-    String decimal = invocation.option("decimal");
-    if (decimal != null && !decimal.matches("point|comma")) {
-      throw new UsageException("--decimal needs point or comma");
-    }
+    String decimal = option(invocation, "decimal", "point|comma", "point or comma");
     return new ReadOptions(
         delimiter == null ? null : delimiter.replace("tab", "\t").charAt(0),
         yesOrNo(invocation, "quotes"),
@@ -471,20 +433,23 @@ public final class ImportCommand implements Command {
         invocation.has("fill-short-rows"));
   }
 
-  private static @Nullable Integer count(Invocation invocation, String option) {
-    String value = invocation.option(option);
-    if (value != null && !value.matches("\\d{1,9}")) {
-      throw new UsageException("--" + option + " needs a number of lines");
-    }
+  private static @Nullable Integer count(Invocation invocation, String name) {
+    String value = option(invocation, name, "\\d{1,9}", "a number of lines");
     return value == null ? null : Integer.valueOf(value);
   }
 
-  private static @Nullable Boolean yesOrNo(Invocation invocation, String option) {
-    String value = invocation.option(option);
-    if (value != null && !value.matches("yes|no")) {
-      throw new UsageException("--" + option + " needs yes or no");
-    }
+  private static @Nullable Boolean yesOrNo(Invocation invocation, String name) {
+    String value = option(invocation, name, "yes|no", "yes or no");
     return value == null ? null : value.equals("yes");
+  }
+
+  private static @Nullable String option(
+      Invocation invocation, String name, String regex, String expected) {
+    String value = invocation.option(name);
+    if (value != null && !value.matches(regex)) {
+      throw new UsageException("--" + name + " needs " + expected);
+    }
+    return value;
   }
 
   /// Creates the loaded collection with the rows of `writer`, or empty if that is null.

@@ -7,7 +7,7 @@ import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.RemoteCollection;
 import io.elanus.cli.source.DerivedFields;
 import io.elanus.cli.source.Selection;
-import java.io.IOException;
+import io.elanus.cli.source.SkippedFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -195,11 +195,7 @@ final class SelectionOptions {
   }
 
   private String realPath() {
-    try {
-      return path.toRealPath() + path.getFileSystem().getSeparator();
-    } catch (IOException e) {
-      throw CommandException.of(path, e);
-    }
+    return SkippedFiles.realPath(path) + path.getFileSystem().getSeparator();
   }
 
   /// Combines the values of an option such that they select nothing that `stored` does not.

@@ -208,17 +208,9 @@ final class Synchronizer {
       List<String> fields,
       String filter,
       Consumer<Page> action) {
-    RowScanner scanner =
-        new RowScanner(
-            target,
-            key,
-            Stream.concat(Stream.of(key.name()), fields.stream()).distinct().toList(),
-            /* zone= */ "");
-    for (Page page = scanner.next("", null, filter);
-        page != null;
-        page = scanner.next("", page.lastKey(), filter)) {
-      action.accept(page);
-    }
+    List<String> all = Stream.concat(Stream.of(key.name()), fields.stream()).distinct().toList();
+    new RowScanner(target, key, all, /* zone= */ "")
+        .scan(List.of(""), filter, /* onlyShared= */ false, (_, page) -> action.accept(page));
   }
 
   private List<String> missingFrom(KeySet keys, Page page) {

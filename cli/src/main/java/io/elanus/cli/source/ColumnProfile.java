@@ -43,6 +43,9 @@ final class ColumnProfile {
   /// Telephone numbers and addresses look like hundreds of millions.
   private static final Pattern GROUPED_CODE = Pattern.compile("\\d{3}(?:[ .]\\d{3}){2,4}");
 
+  /// `1,2` may also list two integers, whereas `1,05` and `1.299,5` do not.
+  private static final Pattern SHORT_LIST = Pattern.compile("[-−]?\\d+(,(0|[1-9]\\d*))?");
+
   /// NumPy prints only the ends of an array of more than 1,000 numbers.
   private static final Pattern SHORTENED =
       Pattern.compile("\\[[-+\\d.e\\s]{1,99}\\s\\.\\.\\.\\s[-+\\d.e\\s]{1,99}]");
@@ -76,6 +79,12 @@ final class ColumnProfile {
   /// The location of the first list whose middle NumPy has left out.
   @Nullable String firstShortened;
 
+  /// The location of the first value such as `1,2`, if the column is text because of that.
+  @Nullable String firstList;
+
+  /// Whether every number so far could be a [#SHORT_LIST].
+  boolean mayBeLists = true;
+
   private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
   private final Map<Kind, String> firstLocations = new EnumMap<>(Kind.class);
   private final Map<Integer, Integer> listLengths = new TreeMap<>();
@@ -83,7 +92,7 @@ final class ColumnProfile {
   private boolean isText;
   private @Nullable String firstInexact;
   private int groupedCodes;
-  private boolean hasLargeElements;
+  private final Set<Kind> largeLists = EnumSet.noneOf(Kind.class);
   private boolean hasBytes;
   private boolean hasNestedText;
   private int markers;
@@ -118,17 +127,15 @@ final class ColumnProfile {
     }
     if (value.isArray()) {
       listLengths.merge(value.size(), 1, Integer::sum);
-      hasLargeElements |=
-          kind == Kind.INTEGER_LIST
-              && value
-                  .valueStream()
-                  .anyMatch(element -> (long) (float) element.longValue() != element.longValue());
+      if (!fitsFloats(value)) {
+        largeLists.add(kind);
+      }
     }
     hasNestedText |= kind == Kind.STRING_LIST || kind == Kind.DOCUMENT;
     if (raw.isString()) {
       addText(text, kind == Kind.STRING);
     } else if (raw.isBinary()) {
-      String decoded = RowConverter.decode(raw.binaryValue());
+      String decoded = RowConverter.decode(raw);
       hasBytes |= decoded == null;
       addText(decoded == null ? raw.asString() : decoded, /* isWords= */ decoded != null);
     } else if (raw.isContainer() && (hasNestedText || raw.size() > SchemaInference.MAX_CAPACITY)) {
@@ -145,6 +152,7 @@ final class ColumnProfile {
   /// Notes which mark the number `text` needs.
   void addMark(String text, Row row) {
     groupedCodes += text.length() > TOKEN_CHARS && GROUPED_CODE.matcher(text).matches() ? 1 : 0;
+    mayBeLists = mayBeLists && SHORT_LIST.matcher(text).matches();
     int last = Math.max(text.lastIndexOf('.'), text.lastIndexOf(','));
     if (last >= 0) {
       // A separator that occurs twice groups thousands.
@@ -164,6 +172,12 @@ final class ColumnProfile {
       add(Kind.STRING, firstLocations.getOrDefault(Kind.INTEGER, ""));
     }
     return hasOnly(Kind.INTEGER, Kind.REAL) ? marks.keySet() : Set.of();
+  }
+
+  /// Makes the column text, because nothing shows that its commas are decimal marks.
+  void keepCommas() {
+    firstList = marks.remove(DecimalMark.COMMA);
+    add(Kind.STRING, String.valueOf(firstList));
   }
 
   /// Returns whether a CSV cell stands for null unless its column has strings, in which `NA` may be
@@ -271,6 +285,16 @@ final class ColumnProfile {
             && new BigDecimal(rounded).compareTo(value.decimalValue()) == 0);
   }
 
+  /// Returns false if a `float` would change the whole part of a number in `list`, not just round
+  /// its fraction.
+  static boolean fitsFloats(JsonNode list) {
+    return list.valueStream()
+        .filter(each -> each.isNumber() && Math.abs(each.numberValue().doubleValue()) > 0x1p24)
+        .allMatch(each ->
+            each.numberValue().floatValue() == each.numberValue().doubleValue()
+                && fitsDouble(each));
+  }
+
   private static Kind kindOf(JsonNode value) {
     if (!value.isArray()) {
       return value.isBoolean()
@@ -342,7 +366,7 @@ final class ColumnProfile {
   /// Returns whether most values are lists of numbers. The others are then invalid rows.
   boolean hasNumberLists() {
     // Integers that a float would round are ids rather than coordinates.
-    return !hasLargeElements
+    return !largeLists.contains(Kind.INTEGER_LIST)
         && dimension() >= 2
         && 2 * NUMBER_LISTS.stream().mapToInt(kind -> counts.getOrDefault(kind, 0)).sum() > values;
   }
@@ -350,6 +374,7 @@ final class ColumnProfile {
   /// Returns whether nearly all values are lists of the same number of fractions.
   boolean looksLikeVectors() {
     return hasNumberLists()
+        && largeLists.isEmpty()
         && counts.containsKey(Kind.REAL_LIST)
         && listLengths.getOrDefault(dimension(), 0) >= 0.9 * values;
   }

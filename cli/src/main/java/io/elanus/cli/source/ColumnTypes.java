@@ -5,6 +5,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.cli.terminal.Terminal;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -45,6 +46,17 @@ final class ColumnTypes {
     this.sample = input.sample(this::add);
     this.hasSemicolons = input.hasSemicolons;
     columns.values().forEach(column -> marks.addAll(column.settleMarks()));
+    List<ColumnProfile> commas =
+        columns.values().stream()
+            .filter(each -> each.settleMarks().contains(DecimalMark.COMMA))
+            .toList();
+    // Spreadsheets write semicolons where the comma is the decimal mark.
+    if (chosen == null
+        && (!hasSemicolons || marks.contains(DecimalMark.POINT))
+        && commas.stream().allMatch(column -> column.mayBeLists)) {
+      marks.remove(DecimalMark.COMMA);
+      commas.forEach(ColumnProfile::keepCommas);
+    }
     columns.forEach((name, column) ->
         column.ambiguous.forEach((symbol, row) -> {
           DecimalMark mark = markOf(name, symbol);
@@ -88,12 +100,19 @@ final class ColumnTypes {
         && AMBIGUOUS.matcher(text).matches();
   }
 
+  private @Nullable DecimalMark ownMark(String column) {
+    ColumnProfile profile = columns.get(column);
+    return profile == null || profile.marks.size() != 1
+        ? null
+        : profile.marks.keySet().iterator().next();
+  }
+
   /// Returns how a column means `symbol` before three digits, or null if that is in doubt. Other
   /// columns never turn a point into a separator of thousands, because coordinates often keep it.
   private @Nullable DecimalMark markOf(String column, char symbol) {
-    ColumnProfile profile = columns.get(column);
-    if (profile != null && profile.marks.size() == 1) {
-      return profile.marks.keySet().iterator().next();
+    DecimalMark own = ownMark(column);
+    if (own != null) {
+      return own;
     } else if (symbol == ',') {
       return marks.size() == 1 ? marks.iterator().next() : null;
     }
@@ -105,7 +124,7 @@ final class ColumnTypes {
   /// ambiguous.
   JsonNode read(Row row, String column, String cell) {
     String text = cell.strip();
-    DecimalMark mark = chosen;
+    DecimalMark mark = chosen == null ? ownMark(column) : chosen;
     if (mark == null && isAmbiguous(text)) {
       mark = markOf(column, text.charAt(text.length() - 4));
       if (mark == null) {

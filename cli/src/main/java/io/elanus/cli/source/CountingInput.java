@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.apache.commons.io.ByteOrderMark;
+import org.apache.commons.io.IOUtils;
 import org.apache.commons.io.input.BOMInputStream;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,8 @@ final class CountingInput extends FilterInputStream {
 
   /// Separators are counted only in rows of more than this size.
   private static final int LONG_ROW_BYTES = 1 << 18;
+
+  private static final int PIECE_CHARS = 8192;
 
   private final @Nullable SeekableByteChannel channel;
   private final long sizeBytes;
@@ -87,6 +90,13 @@ final class CountingInput extends FilterInputStream {
   String malformed() {
     return "the text is not valid %s; name its encoding with --encoding, such as windows-1252"
         .formatted(encoding);
+  }
+
+  /// Returns the next characters of a [#reader], or the empty string at the end.
+  String pieceOf(Reader text) throws IOException {
+    beginRow();
+    char[] piece = new char[PIECE_CHARS];
+    return new String(piece, 0, IOUtils.read(text, piece));
   }
 
   /// Limits how often a row may have any of `characters`.

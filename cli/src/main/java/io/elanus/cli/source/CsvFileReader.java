@@ -4,7 +4,6 @@ import io.elanus.cli.terminal.Terminal;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.CharBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -23,6 +22,7 @@ import org.apache.commons.csv.CSVFormat;
 import org.apache.commons.csv.CSVParser;
 import org.apache.commons.csv.CSVRecord;
 import org.apache.commons.csv.QuoteMode;
+import org.apache.commons.io.IOUtils;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
@@ -39,6 +39,9 @@ final class CsvFileReader implements FileReader {
 
   private static final Pattern TOTAL =
       Pattern.compile("(?iu)((grand )?totals?|sum|summe|gesamt|итого|合计|总计|合計):?");
+
+  /// The clients of databases print this below a table.
+  private static final Pattern ROW_COUNT = Pattern.compile("\\(\\d+ rows?( affected)?\\)");
 
   /// Matches the start of HTML, XML, JSON, a Git LFS pointer or binary content.
   private static final Pattern OTHER_FORMAT =
@@ -171,13 +174,11 @@ final class CsvFileReader implements FileReader {
   }
 
   private static String peek(BufferedReader text) throws IOException {
-    CharBuffer probe = CharBuffer.allocate(PEEK_CHARS);
+    char[] probe = new char[PEEK_CHARS];
     text.mark(PEEK_CHARS + 1);
-    for (int count = 0; count >= 0 && probe.hasRemaining(); ) {
-      count = text.read(probe);
-    }
+    int count = IOUtils.read(text, probe);
     text.reset();
-    return probe.flip().toString();
+    return new String(probe, 0, count);
   }
 
   @Override
@@ -247,7 +248,7 @@ final class CsvFileReader implements FileReader {
           + "quote values with the delimiter, name every column, or try --delimiter, or --skip-lines for a title";
     }
     return line.number == unitsLine
-        ? "the row looks like units or a second header; --header yes keeps it as data"
+        ? "the row looks like units, an underline or a second header; --header yes keeps it as data"
         : null;
   }
 
@@ -259,10 +260,11 @@ final class CsvFileReader implements FileReader {
   private boolean isFooter(List<String> values) {
     List<String> filled = values.stream().filter(value -> !value.isBlank()).toList();
     return filled.size() == 1
-        ? previous.size() > 1
-            && CsvHeader.isTyped(previous.getFirst())
-            && !values.getFirst().isBlank()
-            && !CsvHeader.isTyped(values.getFirst())
+        ? ROW_COUNT.matcher(filled.getFirst()).matches()
+            || (previous.size() > 1
+                && CsvHeader.isTyped(previous.getFirst())
+                && !values.getFirst().isBlank()
+                && !CsvHeader.isTyped(values.getFirst()))
         : !filled.isEmpty()
             && TOTAL.matcher(filled.getFirst().strip()).matches()
             && filled.stream().anyMatch(CsvHeader::isTyped);

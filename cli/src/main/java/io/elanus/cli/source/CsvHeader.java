@@ -57,14 +57,16 @@ final class CsvHeader {
     return isHeader;
   }
 
-  /// Returns whether `second`, the row below `header`, rather has units or further names than data.
+  /// Returns whether `second`, the row below `header`, rather has units, further names or the
+  /// dashes of an underline than data.
   static boolean continuesHeader(
       List<String> header, List<String> second, List<List<String>> rows) {
     boolean hasGapOrUnit =
         header.contains("") || second.stream().anyMatch(cell -> cell.matches("|[(\\[].*[)\\]]"));
-    return rows.size() > 1
-        && second.stream().noneMatch(CsvHeader::isTyped)
-        && wordsAboveValues(second, rows) > (hasGapOrUnit ? 0 : 1);
+    return String.join("", second).matches("(?=.*--)[-+: ]++")
+        || (rows.size() > 1
+            && second.stream().noneMatch(CsvHeader::isTyped)
+            && wordsAboveValues(second, rows) > (hasGapOrUnit ? 0 : 1));
   }
 
   /// Returns the number of words that `first` has above columns of numbers or dates.
@@ -91,10 +93,13 @@ final class CsvHeader {
     return !ColumnProfile.parse(cell, /* mark= */ null).isString() || DATE.matcher(cell).matches();
   }
 
-  /// Returns whether the cells are the distinct years or dates that head a wide table.
+  /// Returns whether the cells are the distinct years or dates that head a wide table, or the
+  /// numbers that pandas gives to columns without names.
   private static boolean areLabels(List<String> cells, boolean hasYearAboveValues) {
     return Set.copyOf(cells).size() == cells.size()
         && ((hasYearAboveValues && cells.stream().allMatch(YEAR))
+            || (cells.size() > 2
+                && IntStream.range(0, cells.size()).allMatch(i -> cells.get(i).equals("" + i)))
             || (cells.size() > 2 && cells.stream().allMatch(DATE.asMatchPredicate())));
   }
 

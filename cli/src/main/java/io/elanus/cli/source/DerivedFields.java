@@ -6,6 +6,7 @@ import io.elanus.base.column.Column;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.cli.client.CommandException;
 import java.math.BigDecimal;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -148,9 +149,7 @@ public final class DerivedFields implements AutoCloseable {
     }
     if (row != null && checksum != null) {
       row.values().remove(checksum.name());
-      long tag =
-          tagOf(
-              row.values().path(columnOf(row, primaryKey.name())).asString(""), primaryKey.type());
+      long tag = tagOf(storedKey(row), primaryKey.type());
       row.values().put(checksum.name(), (hash(row.values()) & ~TAG_MASK) | tag);
     }
     return row;
@@ -185,10 +184,7 @@ public final class DerivedFields implements AutoCloseable {
   }
 
   private static void addWords(JsonNode value, Set<String> words) {
-    String text =
-        value.isBinary()
-            ? RowConverter.decode(value.binaryValue())
-            : value.stringValue(/* defaultValue= */ null);
+    String text = RowConverter.decode(value);
     if (text != null) {
       words.add(text);
     }
@@ -247,6 +243,16 @@ public final class DerivedFields implements AutoCloseable {
       // The conversion rejects this row.
     }
     return Hashing.komihash5_0().hashCharsToLong(canonical) & TAG_MASK;
+  }
+
+  /// Returns the key as the collection has it, such as `1000` for `1 000`.
+  private String storedKey(Row row) {
+    String column = columnOf(row, primaryKey.name());
+    try {
+      return converter.convert(row, column, primaryKey, row.values().path(column)).asString("");
+    } catch (CommandException _) {
+      return ""; // The conversion reports this row.
+    }
   }
 
   private String columnOf(Row row, String field) {

@@ -8,12 +8,10 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.apache.commons.io.IOUtils;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
@@ -39,6 +37,10 @@ final class Documents implements AutoCloseable {
       Pattern.compile("(?i)(?:<meta[^<>]*charset|<\\?xml[^<>]*encoding)\\s*=[\\s\"']*([\\w-]+)");
   private static final Pattern SCRIPT_ENCODING =
       Pattern.compile("\\A(?:.*\\R)?#.*coding[:=] *([\\w-]+)");
+
+  /// UTF-16 and ISO 2022 can pass for ASCII, but then have NUL bytes or escapes.
+  private static final Pattern MISREAD = Pattern.compile("\\x00|\\e\\$|" + CountingInput.MALFORMED);
+
   private static final Set<String> IMAGES = Set.of("svg", "eps", "ps", "ai", "xpm");
   private static final Set<String> MARKDOWN = Set.of("md", "markdown", "mdx", "qmd", "rmd");
   private static final Set<String> UNDERLINED = Set.of("rst", "rest", "txt");
@@ -63,7 +65,7 @@ final class Documents implements AutoCloseable {
       return extractor.isInstalled() ? null : SkippedFiles.NEEDS_EXTRA;
     }
     try (CountingInput in = new CountingInput(file)) {
-      String start = pieceOf(in.reader(chosenEncoding));
+      String start = in.pieceOf(in.reader(chosenEncoding));
       // Terminal logs have backspaces and escapes.
       long controls =
           start.chars().filter(each -> each < '\b' || (each > '\r' && each < '\033')).count();
@@ -82,13 +84,13 @@ final class Documents implements AutoCloseable {
   private @Nullable String obstacleInText(Path file, boolean isNamed) throws IOException {
     try (CountingInput in = new CountingInput(file)) {
       Reader reader = in.reader(encodingOf(file));
-      String piece = pieceOf(reader);
+      String piece = in.pieceOf(reader);
       // Manuals quote the header of a key.
       boolean hasKey = !MARKDOWN.contains(Format.extension(file)) && Secrets.hasKeyHeader(piece);
       boolean isMalformed = false;
       long chars = 0;
       String overlap = "";
-      for (; !piece.isEmpty(); piece = pieceOf(reader)) {
+      for (; !piece.isEmpty(); piece = in.pieceOf(reader)) {
         chars += piece.length();
         if (!isNamed && chars > FileReader.MAX_ROW_BYTES) {
           return SkippedFiles.TOO_LARGE;
@@ -98,7 +100,6 @@ final class Documents implements AutoCloseable {
         hasKey |= Secrets.containsKey(text) || Secrets.containsCredential(file, text);
         isMalformed |= piece.indexOf(CountingInput.MALFORMED) >= 0;
         overlap = text.substring(Math.max(0, text.length() - Secrets.OVERLAP_CHARS));
-        in.beginRow();
       }
       if (hasKey && !allowsSecrets) {
         return SkippedFiles.PRIVATE_KEY;
@@ -109,10 +110,32 @@ final class Documents implements AutoCloseable {
     }
   }
 
-  /// Returns the next characters, or the empty string at the end.
-  static String pieceOf(Reader reader) throws IOException {
-    char[] piece = new char[PROBE_BYTES];
-    return new String(piece, 0, IOUtils.read(reader, piece));
+  /// Reads all of a text, and returns the complaint if it is not valid in its encoding, or if
+  /// `--encoding` changes one that is valid without it.
+  @Nullable String encodingFault(Path file) throws IOException {
+    if (isOffice(file)) {
+      return null;
+    }
+    Charset own = declaredEncoding(file);
+    try (CountingInput in = new CountingInput(file);
+        CountingInput again = new CountingInput(file)) {
+      Reader text = in.reader(encodingOf(file));
+      Reader ownText = again.reader(own);
+      boolean mayBeOwn = chosenEncoding != null;
+      boolean differs = false;
+      for (String piece = in.pieceOf(text); !piece.isEmpty(); piece = in.pieceOf(text)) {
+        if (piece.indexOf(CountingInput.MALFORMED) >= 0) {
+          return in.malformed();
+        }
+        String ownPiece = mayBeOwn ? again.pieceOf(ownText) : piece;
+        mayBeOwn = mayBeOwn && !MISREAD.matcher(ownPiece).find();
+        differs |= !ownPiece.equals(piece);
+      }
+      return mayBeOwn && differs
+          ? "it is valid %s, which --encoding would garble; import it without that option"
+              .formatted(own)
+          : null;
+    }
   }
 
   /// Some of the extensions are also used for plain text.
@@ -130,8 +153,13 @@ final class Documents implements AutoCloseable {
     }
   }
 
-  /// Returns the encoding of a text without a byte order mark.
+  /// Returns the encoding of a text without a byte order mark. A notebook is always UTF-8.
   private Charset encodingOf(Path file) throws IOException {
+    boolean isNotebook = Format.extension(file).equals("ipynb");
+    return chosenEncoding == null || isNotebook ? declaredEncoding(file) : chosenEncoding;
+  }
+
+  private static Charset declaredEncoding(Path file) throws IOException {
     Pattern declaration =
         switch (Format.extension(file)) {
           case "html", "htm", "xhtml", "xhtm" -> HTML_ENCODING;
@@ -144,8 +172,7 @@ final class Documents implements AutoCloseable {
         declared.find() && !declared.group(1).matches("(?i)utf-?(16|32).*")
             ? declared.group(1).replaceFirst("(?i)^(iso-8859-1|latin-?1)$", "windows-1252")
             : "UTF-8";
-    return Objects.requireNonNullElse(
-        chosenEncoding, Charset.forName(name, StandardCharsets.UTF_8));
+    return Charset.forName(name, StandardCharsets.UTF_8);
   }
 
   /// Opens a file that has no [#obstacle], with `name` as the path in its rows.

@@ -7,6 +7,7 @@ import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.zip.GZIPInputStream;
+import org.apache.commons.io.FilenameUtils;
 import org.jspecify.annotations.Nullable;
 
 /// The formats of tables, which are recognized by their extension.
@@ -27,17 +28,11 @@ enum Format {
 
   /// Returns the extension that precedes that of the compression, if there is one.
   static String extension(Path file) {
-    String name = name(file);
-    name = isCompressed(file) ? name.substring(0, dot(name)) : name;
-    return dot(name) < 0 ? "" : name.substring(dot(name) + 1);
+    return FilenameUtils.getExtension(name(file).replaceFirst("\\.(gz|zst)$", ""));
   }
 
   static boolean isCompressed(Path file) {
     return name(file).endsWith(".gz") || name(file).endsWith(".zst");
-  }
-
-  private static int dot(String name) {
-    return name.lastIndexOf('.');
   }
 
   private static String name(Path file) {

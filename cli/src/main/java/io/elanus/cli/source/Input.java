@@ -6,7 +6,6 @@ import io.elanus.cli.terminal.Terminal;
 import java.io.File;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.io.Reader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -15,7 +14,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -114,7 +112,9 @@ public final class Input implements AutoCloseable {
     List<Entry> texts = all.stream().filter(entry -> !isTable(entry) && isDocument(entry)).toList();
     if (Objects.requireNonNullElseGet(selection.asDocuments(), () -> !isDataSet(tables, texts))) {
       Stream.concat(texts.stream(), tables.stream().filter(this::isDocument))
-          .forEach(text -> entries.add(new Entry(text.file, /* format= */ null, text.sizeBytes)));
+          .map(text -> new Entry(text.file, /* format= */ null, text.sizeBytes))
+          .filter(this::hasValidEncoding)
+          .forEach(entries::add);
       note(
           "reading "
               + Terminal.count(entries.size(), "file")
@@ -170,27 +170,28 @@ public final class Input implements AutoCloseable {
     }
   }
 
-  /// A single table is not read in advance, and reports the line instead.
-  private boolean hasValidEncoding(Entry table) {
-    if (table.format == Format.PARQUET || table.file.equals(root)) {
-      return true;
-    }
-    try (CountingInput in = new CountingInput(table.file)) {
-      Reader text = in.reader(options.encoding());
-      for (String piece = Documents.pieceOf(text);
-          !piece.isEmpty();
-          piece = Documents.pieceOf(text)) {
-        if (piece.indexOf(CountingInput.MALFORMED) >= 0) {
-          skip(table, new IOException(in.malformed()));
+  /// A single table is not read in advance, and reports the line instead. `--encoding` may be meant
+  /// for only some files of a directory, but is obeyed for a single one.
+  private boolean hasValidEncoding(Entry entry) {
+    boolean isNamed = entry.file.equals(root);
+    boolean isUnchecked = options.encoding() != null || (entry.format != null && !isNamed);
+    try {
+      String fault =
+          isUnchecked && entry.format != Format.PARQUET
+              ? documents.encodingFault(entry.file)
+              : null;
+      if (fault != null && isNamed) {
+        note("warning: " + entry.file + ": " + fault);
+      } else if (fault != null) {
+        skip(entry, new IOException(fault));
+        if (entry.format != null) {
           // The rows of a table do not name their file.
-          skipped.inaccessibleDirectory = table.file + " cannot be parsed";
-          return false;
+          skipped.inaccessibleDirectory = entry.file + " cannot be parsed";
         }
-        in.beginRow();
       }
-      return true;
+      return fault == null || isNamed;
     } catch (IOException e) {
-      throw CommandException.of(table.file, e);
+      throw CommandException.of(entry.file, e);
     }
   }
 
@@ -291,26 +292,21 @@ public final class Input implements AutoCloseable {
 
   /// Returns the collection that the first file was exported from, or null if it is no export.
   public @Nullable CollectionDefinition exportedCollection() {
-    String definition = metadata(entries.getFirst(), CollectionDefinition.METADATA_KEY);
-    return definition == null ? null : CollectionDefinition.decode(definition);
+    return definitionIn(entries.getFirst());
   }
 
-  /// Returns the earliest time, in epoch milliseconds, at which all rows of an exported file
-  /// expire.
-  public OptionalLong expiryMs() {
-    return entries.stream()
-        .map(entry -> metadata(entry, CollectionDefinition.EXPIRY_KEY))
-        .filter(time -> time != null && time.matches("\\d{1,18}"))
-        .mapToLong(Long::parseLong)
-        .min();
+  /// Returns the collections that any of the files were exported from.
+  public Stream<CollectionDefinition> exportedCollections() {
+    return entries.stream().flatMap(entry -> Stream.ofNullable(definitionIn(entry)));
   }
 
-  private static @Nullable String metadata(Entry entry, String key) {
+  private static @Nullable CollectionDefinition definitionIn(Entry entry) {
     if (entry.format != Format.PARQUET) {
       return null;
     }
     try (ParquetFileReader reader = new ParquetFileReader(entry.file, _ -> true)) {
-      return reader.metadata(key);
+      String definition = reader.metadata(CollectionDefinition.METADATA_KEY);
+      return definition == null ? null : CollectionDefinition.decode(definition);
     } catch (IOException e) {
       throw CommandException.of(entry.file, e);
     }

@@ -149,11 +149,7 @@ record JsonLayout(JsonNode rows, List<JsonPointer> pointers) {
   }
 
   private static long weight(JsonNode value) {
-    long weight = 1;
-    for (JsonNode member : value) {
-      weight += weight(member);
-    }
-    return weight;
+    return 1 + value.valueStream().mapToLong(JsonLayout::weight).sum();
   }
 
   /// Returns the rows of an object that the user has chosen.

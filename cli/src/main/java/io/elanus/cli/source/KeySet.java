@@ -1,6 +1,9 @@
 package io.elanus.cli.source;
 
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
+import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.dynatrace.hash4j.hashing.Hashing;
 import io.elanus.base.column.Column;
@@ -12,7 +15,6 @@ import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import java.nio.file.StandardOpenOption;
 
 /// Detects repeated primary keys by their 64-bit values or hashes. A table of more than 64 MB,
 /// which is six million keys, is mapped from an unlinked temporary file.
@@ -86,12 +88,7 @@ public final class KeySet {
     if (capacity <= MAX_HEAP_SLOTS) {
       return MemorySegment.ofArray(new long[(int) capacity]);
     }
-    try (FileChannel file =
-        FileChannel.open(
-            Files.createTempFile("elanus-keys", null),
-            StandardOpenOption.READ,
-            StandardOpenOption.WRITE,
-            StandardOpenOption.DELETE_ON_CLOSE)) {
+    try (FileChannel file = openTemporary("elanus-keys")) {
       // In a sparse file, a full disk would surface as a fault of some later memory access.
       ByteBuffer zeros = ByteBuffer.allocate(ZERO_BYTES);
       while (file.position() < capacity * Long.BYTES) {
@@ -102,6 +99,11 @@ public final class KeySet {
       throw new CommandException(
           "cannot keep the primary keys in the temporary directory: " + e, e);
     }
+  }
+
+  /// Opens a file that has no name from the start, where the system allows that.
+  static FileChannel openTemporary(String prefix) throws IOException {
+    return FileChannel.open(Files.createTempFile(prefix, null), READ, WRITE, DELETE_ON_CLOSE);
   }
 
   private long find(long key) {

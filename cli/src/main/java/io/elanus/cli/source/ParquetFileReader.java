@@ -11,6 +11,7 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Predicate;
+import org.apache.commons.io.RandomAccessFiles;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -47,14 +48,11 @@ final class ParquetFileReader implements FileReader {
   }
 
   private byte[] read(long offset, int length) {
-    byte[] bytes = new byte[length];
     try {
-      input.seek(offset);
-      input.readFully(bytes);
+      return RandomAccessFiles.read(input, offset, length);
     } catch (IOException e) {
       throw CommandException.of(file, e);
     }
-    return bytes;
   }
 
   private void reserve(long bytes) {

@@ -38,7 +38,7 @@ import tools.jackson.databind.node.ObjectNode;
 public final class RowConverter {
   private static final Set<String> KEYWORDS =
       Set.of("and", "or", "not", "in", "like", "is", "null", "true", "false", "exists");
-  private static final Set<String> SYSTEM_FIELDS = Set.of("RowID", "Timestamp");
+  private static final Set<String> SYSTEM_FIELDS = Set.of("RowID", "Timestamp", "__virtual_pk__");
   private static final Pattern ACCENT = Pattern.compile("(?<=[A-Za-z])\\p{M}+");
   private static final Pattern NOT_IN_NAME = Pattern.compile("\\W");
   private static final Pattern DATE = Pattern.compile("\\d{4}-\\d{2}-\\d{2}");
@@ -313,14 +313,13 @@ public final class RowConverter {
         .orElse(column);
   }
 
-  private JsonNode convert(Row row, String column, @Nullable FieldSchema field, JsonNode value) {
+  JsonNode convert(Row row, String column, @Nullable FieldSchema field, JsonNode value) {
     if (value.isPojo()) {
       throw row.invalid(
           "the Parquet type of the column " + column + " is not supported; --omit leaves it out");
     }
     if (value.isBinary() && field != null && !field.type().isVector()) {
-      String text =
-          field.description().equals(BASE64) ? value.asString() : decode(value.binaryValue());
+      String text = field.description().equals(BASE64) ? value.asString() : decode(value);
       if (text == null) {
         throw row.invalid("field " + field.name() + " has binary data; --omit leaves it out");
       }
@@ -419,14 +418,21 @@ public final class RowConverter {
           field == null
               || field.elementType() != DataType.DOUBLE
               || ColumnProfile.fitsDouble(value);
+      case FLOAT_VECTOR ->
+          ColumnProfile.fitsFloats(value) || SchemaInference.VECTOR_NAME.matcher(column).matches();
       default -> true;
     };
   }
 
-  /// Returns null unless `bytes` are UTF-8.
-  static @Nullable String decode(byte[] bytes) {
+  /// Returns null unless `value` is a string, or bytes in UTF-8.
+  static @Nullable String decode(JsonNode value) {
     try {
-      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+      return value.isBinary()
+          ? StandardCharsets.UTF_8
+              .newDecoder()
+              .decode(ByteBuffer.wrap(value.binaryValue()))
+              .toString()
+          : value.stringValue(/* defaultValue= */ null);
     } catch (CharacterCodingException _) {
       return null;
     }

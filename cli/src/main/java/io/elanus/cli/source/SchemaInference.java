@@ -339,11 +339,7 @@ public final class SchemaInference {
       for (Row row = cursor.next(); row != null; row = cursor.next()) {
         JsonNode value =
             (joiner == null || prose != null) ? row.values().path(column) : joiner.apply(row);
-        String text =
-            value.isBinary()
-                ? RowConverter.decode(value.binaryValue())
-                : value.stringValue(/* defaultValue= */ null);
-        language.add(Objects.requireNonNullElse(text, ""));
+        language.add(Objects.requireNonNullElse(RowConverter.decode(value), ""));
       }
     }
     return language;
@@ -509,6 +505,14 @@ public final class SchemaInference {
       throw new CommandException(
           "%s: the list in the column '%s' has '...' in place of its numbers; save it with tolist() or as Parquet, or --omit it"
               .formatted(profile.firstShortened, column));
+    } else if (profile.firstList != null) {
+      notes.accept(
+          "the column %s is kept as text, because the value at %s may be a fraction or a list; --decimal comma reads fractions"
+              .formatted(column, profile.firstList));
+    } else if (isVector && !VECTOR_NAME.matcher(column).matches()) {
+      notes.accept(
+          "the column %s is a vector, and is rounded to 32-bit floats; --type '%<s=Array' keeps its values"
+              .formatted(column));
     } else if (profile.strayString() != null) {
       notes.accept(
           "the column %s is kept as text, because the value at %s is not a number like the others, or is a code such as 007, or 1.10 beside 1.1; --type or --null overrides that"

@@ -146,11 +146,6 @@ final class Secrets {
     } else if (value.isBinary()) {
       return containsKey(new String(value.binaryValue(), StandardCharsets.ISO_8859_1));
     }
-    for (JsonNode child : value) {
-      if (containsKey(child)) {
-        return true;
-      }
-    }
-    return false;
+    return value.valueStream().anyMatch(Secrets::containsKey);
   }
 }

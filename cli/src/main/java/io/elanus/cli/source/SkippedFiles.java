@@ -73,7 +73,8 @@ public final class SkippedFiles {
     }
   }
 
-  static Path realPath(Path path) {
+  /// Resolves links, or throws [CommandException].
+  public static Path realPath(Path path) {
     try {
       return path.toRealPath();
     } catch (IOException e) {

@@ -13,7 +13,6 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -48,14 +47,7 @@ final class TextExtractor implements AutoCloseable {
     Extent known = extents.get(file);
     byte[] text = known == null ? extract(file, htmlEncoding) : new byte[known.length];
     try {
-      if (spool == null) {
-        spool =
-            FileChannel.open(
-                Files.createTempFile("elanus-text", null),
-                StandardOpenOption.READ,
-                StandardOpenOption.WRITE,
-                StandardOpenOption.DELETE_ON_CLOSE);
-      }
+      spool = spool == null ? KeySet.openTemporary("elanus-text") : spool;
       if (known == null) {
         extents.put(file, new Extent(spool.size(), text.length));
         Channels.newOutputStream(spool.position(spool.size())).write(text);

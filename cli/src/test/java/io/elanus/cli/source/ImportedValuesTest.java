@@ -158,7 +158,14 @@ class ImportedValuesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"1, 01234", "1, +49", "0.5, 007.5", "0.5, 9007199254740993", "1.1, 1.10"})
+  @CsvSource({
+    "1, 01234",
+    "1, +49",
+    "0.5, 007.5",
+    "0.5, 9007199254740993",
+    "1.1, 1.10",
+    "0.5, '1,2'"
+  })
   void rejectsALaterValueThatTheInferredTypeWouldChange(String sampled, String later) {
     String content =
         csv(Stream.concat(Collections.nCopies(20_000, sampled).stream(), Stream.of(later)));
@@ -366,6 +373,50 @@ class ImportedValuesTest {
     assertThat(input.fileCount()).isEqualTo(1);
     assertThat(notes).anyMatch(note -> note.matches("skipping .*b\\..*--encoding.*"));
     assertThat(input.inaccessibleSourceOf(extension.equals("csv") ? null : "b.txt")).contains("b.");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "csv, UTF-8, ''",
+    "txt, UTF-8, ''",
+    "xml, ISO-8859-2, <?xml version=\"1.0\" encoding=\"ISO-8859-2\"?>"
+  })
+  void skipsAFileOfADirectoryThatTheNamedEncodingWouldGarble(
+      String extension, String encoding, String declaration) throws IOException {
+    Charset legacy = Charset.forName("windows-1252");
+    ReadOptions named = new ReadOptions(null, null, null, legacy, null, null, null, false);
+    Files.writeString(directory.resolve("a." + extension), "text\nPeña\n", legacy);
+    Files.writeString(directory.resolve("b." + extension), declaration + "text\nKite\n");
+    Path other = directory.resolve("c." + extension);
+    Files.writeString(other, declaration + "text\nłąka\n", Charset.forName(encoding));
+    Input input = Input.of(directory, named, selection, notes::add);
+
+    assertThat(input.fileCount()).isEqualTo(2);
+    assertThat(notes).anyMatch(note -> note.matches("skipping .*c\\..*valid " + encoding + ".*"));
+    assertThat(input.inaccessibleSourceOf(extension.equals("csv") ? null : "c." + extension))
+        .contains("c." + extension);
+    assertThat(Input.of(other, named, selection, notes::add).fileCount()).isEqualTo(1);
+    assertThat(notes).anyMatch(note -> note.matches("warning: .*would garble.*"));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      textBlock =
+          """
+          id,name/--,----/1,Kite/2,Owl/       ; line 2: ; --skip-invalid
+          name/Kite/Owl/(2 rows)/             ; line 4: ; --skip-footer
+          """)
+  void rejectsWhatTheClientOfADatabasePrintsAroundATable(String lines, String line, String option) {
+    assertThatThrownBy(() -> read("a.csv", lines.replace('/', '\n')))
+        .hasMessageContainingAll(line, option);
+  }
+
+  @Test
+  void takesTheColumnNumbersOfPandasForAHeader() throws IOException {
+    Imported imported = read("a.csv", "0,1,2\n1.5,2.5,3.5\n4.5,5.5,6.5\n");
+
+    assertThat(imported.column("_2").rows()).isEqualTo(2);
   }
 
   @Test

@@ -7,10 +7,9 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.IntStream;
+import java.util.stream.Collectors;
 import org.apache.poi.hslf.usermodel.HSLFSlide;
 import org.apache.poi.hslf.usermodel.HSLFSlideShow;
-import org.apache.poi.ooxml.util.DocumentHelper;
 import org.apache.poi.openxml4j.exceptions.InvalidFormatException;
 import org.apache.poi.openxml4j.opc.OPCPackage;
 import org.apache.poi.openxml4j.opc.PackageAccess;
@@ -20,9 +19,9 @@ import org.apache.poi.openxml4j.opc.PackageRelationshipCollection;
 import org.apache.poi.openxml4j.opc.PackageRelationshipTypes;
 import org.apache.poi.poifs.filesystem.FileMagic;
 import org.apache.poi.poifs.filesystem.POIFSFileSystem;
-import org.w3c.dom.Element;
-import org.w3c.dom.NodeList;
-import org.xml.sax.SAXException;
+import org.jsoup.Jsoup;
+import org.jsoup.nodes.Element;
+import org.jsoup.parser.Parser;
 
 /// Marks the titles of the slides of a PowerPoint file, which Tika does not tell from other text.
 final class Slides {
@@ -38,7 +37,7 @@ final class Slides {
       } else {
         addTitlesOfPptx(file, slides);
       }
-    } catch (IOException | InvalidFormatException | SAXException | RuntimeException e) {
+    } catch (IOException | InvalidFormatException | RuntimeException e) {
       // Tika recovers the text of a damaged file, which is worth more than its titles.
       slides.stream()
           .filter(slide -> slide.isEmpty() || slide.getFirst().kind == Line.TEXT)
@@ -70,14 +69,15 @@ final class Slides {
 
   /// Tika returns the slides of the show in their order, and then those that it does not list.
   private static void addTitlesOfPptx(Path file, List<List<Line>> slides)
-      throws IOException, InvalidFormatException, SAXException {
+      throws IOException, InvalidFormatException {
     try (OPCPackage archive = OPCPackage.open(file.toFile(), PackageAccess.READ)) {
       PackagePart show =
           archive.getPartsByRelationshipType(PackageRelationshipTypes.CORE_DOCUMENT).getFirst();
       Set<String> ids = new LinkedHashSet<>();
-      for (Element entry : descendants(rootOf(show), "sldId")) {
-        ids.add(entry.getAttributeNS(RELATIONSHIPS, "id"));
-      }
+      rootOf(show).select("*|sldId").stream()
+          .flatMap(entry -> entry.attributes().asList().stream())
+          .filter(attribute -> attribute.getKey().endsWith(":id"))
+          .forEach(id -> ids.add(id.getValue()));
       PackageRelationshipCollection links = show.getRelationshipsByType(RELATIONSHIPS + "/slide");
       links.forEach(link -> ids.add(link.getId()));
       Iterator<List<Line>> next = slides.iterator();
@@ -91,31 +91,16 @@ final class Slides {
   }
 
   private static String titleOf(Element slide) {
-    StringBuilder title = new StringBuilder();
-    for (Element shape : descendants(slide, "sp")) {
-      if (descendants(shape, "ph").stream()
-          .anyMatch(placeholder -> placeholder.getAttribute("type").matches("title|ctrTitle"))) {
-        for (Element part : descendants(shape, "*")) {
-          if (part.getLocalName().equals("t")) {
-            title.append(part.getTextContent());
-          } else if (part.getLocalName().matches("p|br")) {
-            title.append('\n');
-          }
-        }
-        break;
-      }
-    }
-    return title.toString();
+    return slide.select("*|sp:has(*|ph[type~=^(title|ctrTitle)$])").stream()
+        .limit(1)
+        .flatMap(shape -> shape.select("*|t, *|p, *|br").stream())
+        .map(part -> part.is("*|t") ? part.wholeText() : "\n")
+        .collect(Collectors.joining());
   }
 
-  private static Element rootOf(PackagePart part) throws IOException, SAXException {
+  private static Element rootOf(PackagePart part) throws IOException {
     try (InputStream in = part.getInputStream()) {
-      return DocumentHelper.readDocument(in).getDocumentElement();
+      return Jsoup.parse(in, /* charsetName= */ null, /* baseUri= */ "", Parser.xmlParser());
     }
-  }
-
-  private static List<Element> descendants(Element parent, String name) {
-    NodeList nodes = parent.getElementsByTagNameNS("*", name);
-    return IntStream.range(0, nodes.getLength()).mapToObj(i -> (Element) nodes.item(i)).toList();
   }
 }
