@@ -18,6 +18,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -202,6 +203,62 @@ class ClusterIT {
     try (RestClient rest = new RestClient(baseUri.replace("/v2/vectordb/", ""))) {
       new TypoModel(new Rng(1), rest).run(background);
     }
+  }
+
+  @Test
+  void functionChainsRankTheHitsOfAllShards() throws Exception {
+    BackgroundWork background = new BackgroundWork(awaitLeader().managementPort());
+    ok(
+        "collections/create",
+        """
+        {'collectionName':'chains','dimension':2,'metricType':'L2','idType':'Int64',
+         'params':{'consistencyLevel':'Strong','shardsNum':3}}
+        """);
+    insertSales(/* from= */ 0, /* to= */ 20);
+    ok("collections/flush", "{'collectionName':'chains'}");
+    background.awaitIdle();
+    insertSales(/* from= */ 20, /* to= */ 60);
+    ok("entities/delete", "{'collectionName':'chains','filter':'id % 7 == 0'}");
+    List<Integer> expected =
+        IntStream.range(0, 60)
+            .filter(id -> id % 7 != 0)
+            .limit(30)
+            .boxed()
+            .sorted(Comparator.comparingInt(id -> -id * (id % 4)))
+            .skip(5)
+            .toList();
+
+    String search = "'data':[[0,0]],'annsField':'vector','searchParams':{'elanus.candidates':30}";
+    String request =
+        """
+        {'collectionName':'chains',%s,'offset':5,'limit':40,
+         'functionChains':[{'stage':'FunctionChainStageL2Rerank','ops':[%s
+          {'op':'map','outputs':['$score'],'params':{'$input_data_types':[0,5]},
+           'expr':{'name':'num_combine','args':[{'column':'id'},{'column':'$meta[\\'sales\\']'}],
+            'params':{'null_policy':'as_zero'}}},
+          {'op':'sort','inputs':['$score'],'params':{'desc':true}}]}]}
+        """;
+    String merge = "{'op':'merge','params':{'strategy':'rrf'}},";
+    assertThat(
+            List.of(
+                ok("entities/search", request.formatted(search, "")),
+                ok(
+                    "entities/hybrid_search",
+                    request.formatted("'search':[{'limit':1," + search + "}]", merge))))
+        .allSatisfy(
+            hits -> assertThat(hits).extracting(hit -> hit.get("id").asInt()).isEqualTo(expected));
+    ok("collections/drop", "{'collectionName':'chains'}");
+  }
+
+  /// Inserts rows whose dynamic key `sales` is `id % 4`, or missing instead of 0.
+  private static void insertSales(int from, int to) throws Exception {
+    List<String> rows =
+        IntStream.range(from, to)
+            .mapToObj(id ->
+                "{'id':%d,'vector':[%d,0]%s}"
+                    .formatted(id, id, id % 4 == 0 ? "" : ",'sales':" + id % 4))
+            .toList();
+    ok("entities/insert", "{'collectionName':'chains','data':" + rows + "}");
   }
 
   @Test
