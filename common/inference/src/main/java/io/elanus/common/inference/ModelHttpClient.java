@@ -94,7 +94,7 @@ final class ModelHttpClient implements AutoCloseable {
   }
 
   /// Sends `body` and returns the parsed response. Fails with SERVICE_UNAVAILABLE once the retries
-  /// are exhausted or the provider asks for too long a wait, with FUNCTION_FAILED if the provider
+  /// are exhausted or the wait for the next one is too long, with FUNCTION_FAILED if the provider
   /// rejects the request, or with DEADLINE_EXCEEDED once the deadline has passed. A cancellation
   /// aborts the exchange and fails the call.
   CompletableFuture<JsonNode> post(
@@ -148,18 +148,22 @@ final class ModelHttpClient implements AutoCloseable {
     if (error.code() != ErrorCode.SERVICE_UNAVAILABLE || retries + 1 == maxAttempts) {
       throw error;
     }
-    if (requestedWait.compareTo(MAX_RETRY_AFTER) > 0
-        || requestedWait.compareTo(context.deadline().remaining(threads.clock())) > 0) {
+    Duration left = context.deadline().remaining(threads.clock());
+    if (requestedWait.compareTo(MAX_RETRY_AFTER) > 0 || requestedWait.compareTo(left) > 0) {
       throw error.inContext("the model service asks to wait " + requestedWait.toSeconds() + " s");
     }
-    return Collections.max(List.of(BACKOFF.delay(retries), requestedWait));
+    Duration delay = Collections.max(List.of(BACKOFF.delay(retries), requestedWait));
+    if (delay.compareTo(left) >= 0) {
+      throw error;
+    }
+    return delay;
   }
 
   /// Returns the wait in `Retry-After`, which holds seconds or a date, or zero if it has neither.
   private Duration retryAfter(HttpResponse<?> response) {
     String value = response.headers().firstValue("Retry-After").orElse("0");
-    if (value.matches("\\d{1,18}")) {
-      return Duration.ofSeconds(Long.parseLong(value));
+    if (value.matches("\\d+(\\.\\d+)?")) { // HTTP allows no fraction, but some services send one.
+      return Duration.ofMillis(Math.round(Double.parseDouble(value) * 1000));
     }
     try {
       Instant end = DateTimeFormatter.RFC_1123_DATE_TIME.parse(value, Instant::from);

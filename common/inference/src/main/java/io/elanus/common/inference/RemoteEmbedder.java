@@ -54,9 +54,20 @@ record RemoteEmbedder(ModelHttpClient http, EmbeddingProvider provider, int batc
     for (JsonNode vector : vectors) {
       float[] values = new float[vector.size()];
       for (int i = 0; i < values.length; i++) {
-        values[i] = (float) vector.path(i).asDouble();
+        values[i] = finite(vector.path(i));
       }
       out.add(values);
     }
+  }
+
+  /// JSON has no NaN, so a model that overflows may return null, which must not become 0.
+  private static float finite(JsonNode value) {
+    float number = value.isNumber() ? (float) value.asDouble() : Float.NaN;
+    if (!Float.isFinite(number)) {
+      throw DbException.withMessagePrefix(
+          ErrorCode.FUNCTION_FAILED,
+          "get embedding failed, the model returned a value that is not a finite number");
+    }
+    return number;
   }
 }

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Invalid function parameters or input are rejected with PARAMETER_INVALID, possibly by throwing.
 /// A future fails with SERVICE_UNAVAILABLE if the provider is unreachable, and with FUNCTION_FAILED
-/// if it rejects the call or returns the wrong dimension.
+/// if it rejects the call or returns a vector that does not fit the field.
 ///
 /// Thread-safe.
 public final class TextEmbeddings implements AutoCloseable {
@@ -267,6 +267,11 @@ public final class TextEmbeddings implements AutoCloseable {
     ByteBuffer out = ByteBuffer.allocate(type.widthBytes(dim)).order(ByteOrder.LITTLE_ENDIAN);
     for (float number : vector) {
       if (type == DataType.INT8_VECTOR) {
+        if (number != (byte) number) {
+          throw DbException.withMessagePrefix(
+              ErrorCode.FUNCTION_FAILED,
+              "get embedding failed, the model returned " + number + ", which is not an int8");
+        }
         out.put((byte) number);
       } else {
         out.putFloat(number);

@@ -113,12 +113,14 @@ class ProviderLimitsTest {
     return params;
   }
 
+  private static FunctionSchema function(Map<String, String> params) {
+    return new FunctionSchema(
+        100, "f", "", FunctionType.TEXT_EMBEDDING, List.of("text"), List.of("v"), params);
+  }
+
   private CompletableFuture<List<byte[]>> embed(
       Map<String, String> params, List<String> texts, CallContext context) {
-    FunctionSchema function =
-        new FunctionSchema(
-            100, "f", "", FunctionType.TEXT_EMBEDDING, List.of("text"), List.of("v"), params);
-    return embeddings.embed(function, VECTOR, texts, /* areQueries= */ false, context);
+    return embeddings.embed(function(params), VECTOR, texts, /* areQueries= */ false, context);
   }
 
   private CompletableFuture<List<byte[]>> embedOne(CallContext context) {
@@ -220,18 +222,24 @@ class ProviderLimitsTest {
         };
   }
 
-  /// Waits until the client has replaced the timeout of its first attempt with a delay.
   private void awaitDelay() {
-    long timeoutNanos = threads.clock().nanoTime() + Duration.ofSeconds(30).toNanos();
-    runUntil(() -> threads.manualTimers().nextAtNanos().orElse(timeoutNanos) != timeoutNanos);
+    awaitDelayOrEnd(new CompletableFuture<>(), Duration.ofSeconds(30));
+  }
+
+  /// Waits until the client has replaced the `timeout` of its first attempt with a delay, or has
+  /// ended the `call`.
+  private void awaitDelayOrEnd(CompletableFuture<?> call, Duration timeout) {
+    long timeoutNanos = threads.clock().nanoTime() + timeout.toNanos();
+    runUntil(() ->
+        call.isDone() || threads.manualTimers().nextAtNanos().orElse(timeoutNanos) != timeoutNanos);
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void waitsForAsLongAsTheProviderAsks(boolean isDate) {
+  @ValueSource(strings = {"10", "10.5", "date"})
+  void waitsForAsLongAsTheProviderAsks(String header) {
     Instant end = Instant.ofEpochMilli(threads.clock().wallMs()).plusSeconds(11);
     String date = DateTimeFormatter.RFC_1123_DATE_TIME.format(end.atOffset(ZoneOffset.UTC));
-    throttle(Duration.ofSeconds(10), isDate ? date : "10");
+    throttle(Duration.ofSeconds(10), header.equals("date") ? date : header);
 
     CompletableFuture<List<byte[]>> vectors = embedOne(CONTEXT);
     awaitDelay();
@@ -263,7 +271,49 @@ class ProviderLimitsTest {
 
     stub.retryAfter = "3600";
     assertThatThrownBy(() -> await(embedOne(CONTEXT))).hasMessageContaining("asks to wait 3600 s");
-    assertThat(stub.requests).hasSize(2);
+
+    stub.retryAfter = "9".repeat(30);
+    CompletableFuture<List<byte[]>> vectors = embedOne(CONTEXT);
+    awaitDelayOrEnd(vectors, Duration.ofSeconds(30));
+    assertThatThrownBy(() -> vectors.getNow(null)).hasMessageContaining("asks to wait");
+    assertThat(stub.requests).hasSize(3);
+  }
+
+  @Test
+  void failsAtOnceIfTheBackoffWouldOutlastTheTimeout() {
+    throttle(Duration.ofHours(1), /* retryAfter= */ "");
+    Map<String, String> params = params("tei", "m", "timeout_ms", "200");
+
+    var scores = reranker.scores(params, List.of("q"), List.of(List.of("a")), CONTEXT);
+    awaitDelayOrEnd(scores, Duration.ofMillis(200));
+
+    assertThatThrownBy(() -> scores.getNow(null))
+        .hasMessageContaining("429")
+        .hasMessageNotContaining("asks to wait");
+  }
+
+  /// TEI writes a NaN as null.
+  @ParameterizedTest
+  @ValueSource(strings = {"[1,null]", "[1,\"NaN\"]", "[1,true]", "[1,1e39]", "{\"a\":1,\"b\":2}"})
+  void rejectsAVectorThatHasOtherValuesThanFiniteNumbers(String vector) {
+    stub.handler = _ -> "[" + vector + "]";
+
+    assertThatThrownBy(() -> await(embed(params("tei", "m"), List.of("a"), CONTEXT)))
+        .hasMessageContaining("not a finite number");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"200", "0.5"})
+  void rejectsAValueThatAnInt8VectorCannotHold(String value) {
+    stub.handler = _ -> "{\"data\":[{\"embedding\":[-128,%s]}]}".formatted(value);
+    FieldSchema bytes =
+        FieldSchema.of(102, "v", DataType.INT8_VECTOR).withTypeParams(Map.of("dim", "2"));
+    FunctionSchema function = function(params("voyageai", "m"));
+
+    assertThatThrownBy(() ->
+            await(
+                embeddings.embed(function, bytes, List.of("a"), /* areQueries= */ false, CONTEXT)))
+        .hasMessageContainingAll("not an int8", value);
   }
 
   @Test
