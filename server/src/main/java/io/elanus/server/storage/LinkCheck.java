@@ -1,5 +1,6 @@
 package io.elanus.server.storage;
 
+import io.elanus.engine.storage.object.ObjectKeys;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileVisitOption;
@@ -19,7 +20,7 @@ import java.util.function.Predicate;
 /// needs the consent of its target, which the author of the directory cannot give: see [#CONSENT].
 public final class LinkCheck extends SimpleFileVisitor<Path> {
   /// The file in the target of a link that holds the real path of the directory that may use it.
-  public static final String CONSENT = ".elanus-owner";
+  public static final String CONSENT = ObjectKeys.LINK_CONSENT;
 
   private final Path root;
   private final Predicate<String> isUsed;

@@ -392,8 +392,10 @@ public final class LocalObjectStore implements ObjectStore {
     if (!Files.isDirectory(start)) {
       return found;
     }
+    // The walk follows no links, not even if it starts at one.
+    boolean mayBeLink = start.equals(root) || Files.exists(start.resolve(ObjectKeys.LINK_CONSENT));
     try {
-      Files.walkFileTree(start, new Lister(prefix, found));
+      Files.walkFileTree(mayBeLink ? start.resolve(".") : start, new Lister(prefix, found));
     } catch (IOException e) {
       throw ioFailed("listing objects under " + prefix, e);
     }
@@ -418,7 +420,7 @@ public final class LocalObjectStore implements ObjectStore {
     @Override
     public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
       String key = keyOf(directory) + "/";
-      boolean mayMatch = prefix.startsWith(key) || key.startsWith(prefix) || directory.equals(root);
+      boolean mayMatch = prefix.startsWith(key) || key.startsWith(prefix) || key.equals("/");
       return mayMatch && !key.equals(ObjectKeys.TEMP_DIRECTORY + "/")
           ? FileVisitResult.CONTINUE
           : FileVisitResult.SKIP_SUBTREE;
@@ -427,7 +429,7 @@ public final class LocalObjectStore implements ObjectStore {
     @Override
     public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
       String key = keyOf(file);
-      if (key.startsWith(prefix)) {
+      if (key.startsWith(prefix) && !file.endsWith(ObjectKeys.LINK_CONSENT)) {
         found.add(new ObjectStat(key, attributes.size()));
       }
       return FileVisitResult.CONTINUE;
@@ -485,6 +487,9 @@ public final class LocalObjectStore implements ObjectStore {
   }
 
   private static boolean deleteIfEmpty(Path directory) throws IOException {
+    if (Files.isSymbolicLink(directory)) {
+      return false; // Its deletion would succeed whatever its target holds.
+    }
     try {
       Files.deleteIfExists(directory);
       return true;

@@ -28,6 +28,9 @@ public final class ObjectKeys {
   /// The directory in which the conversion of an earlier format stages its result.
   public static final String CONVERSION = ".conversion";
 
+  /// The file with which a directory allows a symbolic link to it. It is not an object.
+  public static final String LINK_CONSENT = ".elanus-owner";
+
   /// The prefix of the objects that a process writes to find out whether the store accepts writes.
   public static final String PROBE = ".probe";
 

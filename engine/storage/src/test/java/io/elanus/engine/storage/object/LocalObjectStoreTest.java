@@ -26,6 +26,44 @@ class LocalObjectStoreTest extends PersistentObjectStoreContract {
     }
   }
 
+  /// Moves `name` out of the store, and links it as the security guide describes.
+  private void moveAndLink(String name) throws IOException {
+    Path moved = Files.move(directory.resolve(name), directory.resolve("moved"));
+    Files.writeString(moved.resolve(".elanus-owner"), directory.toString());
+    Files.createSymbolicLink(directory.resolve(name), moved);
+  }
+
+  @Test
+  void listsARootThatIsALink() throws IOException {
+    store.put("segments/1", bytes("1"));
+    moveAndLink("objects");
+
+    for (String prefix : List.of("", "seg", "segments/")) {
+      assertThat(store.list(prefix)).map(ObjectStat::key).containsExactly("segments/1");
+    }
+  }
+
+  @Test
+  void listsALinkedDirectoryOnlyWithItsConsent() throws IOException {
+    store.put("segments/1/a", bytes("1"));
+    moveAndLink("objects/segments");
+    assertThat(store.list("segments/")).map(ObjectStat::key).containsExactly("segments/1/a");
+
+    Files.delete(directory.resolve("moved/.elanus-owner"));
+    assertThat(store.list("segments/")).isEmpty();
+  }
+
+  @Test
+  void doesNotTakeALinkForAnEmptyDirectory() throws IOException {
+    store.put("segments/1/a", bytes("1"));
+    store.put("segments/2/a", bytes("2"));
+    moveAndLink("objects/segments");
+
+    store.delete("segments/1/a");
+
+    assertThat(store.get("segments/2/a")).isEqualTo(bytes("2"));
+  }
+
   @Test
   void keepsUnknownFilesInTheTempDirectory() throws IOException {
     Path draft = Files.writeString(directory.resolve("objects/.tmp/draft.txt"), "mine");
