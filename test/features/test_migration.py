@@ -21,11 +21,18 @@ from harness.server import standalone
 NAMES = (f"c{number}" for number in itertools.count())
 LOCK = "elanus.migration.lock"
 FIRST_PAGE_ROWS = 64
+MAX_PARTITIONS = 4
 
 
 @pytest.fixture(scope="module")
 def source(tmp_path_factory):
     with standalone(tmp_path_factory.mktemp("source"), "quotaAndLimits.limits.maxQueryResultWindow=1000") as started:
+        yield started
+
+
+@pytest.fixture(scope="module")
+def server(tmp_path_factory):
+    with standalone(tmp_path_factory.mktemp("target"), f"rootCoord.maxPartitionNum={MAX_PARTITIONS}") as started:
         yield started
 
 
@@ -526,6 +533,48 @@ def test_a_partition_that_goes_during_a_pass_is_left_to_the_next_one(source, ser
     client.load_partitions(name, ["released"])
     migrate(server, source.uri, name, "--final", "--time-field", "updated")
     assert contents(server, name) == contents(source, name)
+
+
+def test_a_partition_can_be_replaced_at_the_limit(source, server):
+    name, client = create(source, [1]), MilvusClient(source.uri)
+    for day in range(1, MAX_PARTITIONS):
+        client.create_partition(name, f"day{day}")
+    migrate(server, source.uri, name)
+    client.release_partitions(name, ["day1"])
+    client.drop_partition(name, "day1")
+    client.create_partition(name, "today")
+    client.load_collection(name)
+    write(source, name, [2], "new", partitionName="today")
+    assert migrate(server, source.uri, name, "--final")["verified"]
+    assert contents(server, name) == contents(source, name)
+
+
+def test_a_copy_may_have_fewer_replicas(source, server):
+    name, replicas = create(source, [1]), "collection.replica.number"
+
+    def add_replicas(description):
+        description.properties.add(key=replicas, value="2")
+
+    with intercepted(source, lambda _: None, add_replicas) as uri:
+        assert "replica count" in migrate(server, uri, name, status=1)["error"]
+        server.rest("collections/drop_properties", collectionName=name, propertyKeys=[replicas])
+        assert migrate(server, uri, name, "--final")["verified"]
+
+
+def test_a_property_can_have_the_name_of_an_option(source, server):
+    name, client = create(source, [1], description="property"), MilvusClient(source.uri)
+    client.alter_collection_properties(name, {"collection.description": "option"})
+    migrate(server, source.uri, name)
+    client.alter_collection_properties(name, {"description": "new property"})
+    migrate(server, source.uri, name, "--final")
+    assert definition(server, name) == definition(source, name)
+
+
+def test_the_last_pass_takes_a_repeated_name_and_a_time_beyond_the_integers(source, server):
+    name, client = create(source, [1]), MilvusClient(source.uri)
+    client.add_collection_field(name, "time", DataType.DOUBLE, nullable=True, default_value=1e19)
+    migrate(server, source.uri, name, "--time-field", "time")
+    assert migrate(server, source.uri, name, "--collection", name, "--time-field", "time", "--final")["verified"]
 
 
 def test_a_null_beside_a_default_stays_null(source, server):

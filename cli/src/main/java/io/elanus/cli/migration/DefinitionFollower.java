@@ -64,17 +64,24 @@ final class DefinitionFollower {
   static Map<String, String> digests(CollectionDefinition definition) {
     Map<String, String> digests = new TreeMap<>();
     Map<String, String> properties = definition.properties();
-    DefinitionDiff.parts(definition.withoutProperties(CollectionDefinition.MIGRATION_PROPERTIES))
+    properties.forEach((key, value) -> digests.put("property " + key, digest(value)));
+    // The properties are kept apart, because one may have the name of an option.
+    var options = definition.description().toBuilder().clearProperties();
+    options.getSchemaBuilder().clearProperties();
+    DefinitionDiff.parts(
+            new CollectionDefinition(
+                options.build(), definition.indexes(), definition.partitions()))
         .forEach((part, values) -> {
           if (part.equals("collection")) {
-            values.forEach((key, value) ->
-                digests.put(
-                    (properties.containsKey(key) ? "property " : "option ") + key, digest(value)));
+            values.forEach((key, value) -> digests.put("option " + key, digest(value)));
           } else if (!part.startsWith("partition ")) {
             digests.put(part, digest(values.toString()));
           }
         });
-    digests.remove("property " + PropertyKeys.PRESERVE_FIELD_IDS);
+    Stream.concat(
+            CollectionDefinition.MIGRATION_PROPERTIES.stream(),
+            Stream.of(PropertyKeys.PRESERVE_FIELD_IDS, PropertyKeys.MAX_FIELD_ID))
+        .forEach(key -> digests.remove("property " + key));
     digests.remove("field " + CollectionSchema.DYNAMIC_FIELD); // Only some servers describe it.
     fields(definition).forEach(field -> digests.put(ID + field.getName(), "" + field.getFieldID()));
     for (var struct : definition.description().getSchema().getStructArrayFieldsList()) {

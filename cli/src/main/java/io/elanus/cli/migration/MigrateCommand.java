@@ -90,7 +90,9 @@ public final class MigrateCommand implements Command {
     for (String database : databases) {
       List<String> existing = source.collections(database);
       List<String> names =
-          invocation.has("collection") ? invocation.options("collection") : existing;
+          invocation.has("collection")
+              ? invocation.options("collection").stream().distinct().toList()
+              : existing;
       for (String name : names) {
         if (!existing.contains(name)) {
           throw new CommandException(

@@ -195,6 +195,7 @@ final class Migration implements AutoCloseable {
     }
     new RemotePolicies(source)
         .copyTo(new RemotePolicies(target), RowSecurity.of(definition.properties()).isEnabled());
+    dropExtraPartitions();
     target.createParts(definition, terminal::note);
     target.load(terminal);
     return options.isFinal()
@@ -424,7 +425,7 @@ final class Migration implements AutoCloseable {
     try (MigrationPass pass = newPass()) {
       compare(pass, counted, timeField, earlier);
       originals.reopen();
-      removeExtras(pass);
+      pass.deleteExtras(/* isFinal= */ false);
       Duration elapsed = since(begin);
       MigrationPass.Counts counts = pass.counts();
       if (counted > counts.rows()
@@ -465,7 +466,7 @@ final class Migration implements AutoCloseable {
                 : "rows differ although their %s is the same (unless each write changes that field, omit --time-field)"
                     .formatted(timeField.name()));
       }
-      removeExtras(pass);
+      pass.deleteExtras(/* isFinal= */ true);
       long stored = target.count("");
       if (stored > rows || (stored < rows && !definition.hasTimeToLive())) {
         throw new CommandException(
@@ -512,15 +513,14 @@ final class Migration implements AutoCloseable {
         /* isSkipped= */ false);
   }
 
-  /// Deletes the rows and partitions that the source no longer has.
-  private void removeExtras(MigrationPass pass) {
-    pass.deleteExtras(options.isFinal());
+  /// Drops the partitions that the source no longer has. That must precede the creation of new
+  /// ones, because their number is limited.
+  private void dropExtraPartitions() {
     if (definition.partitions().isEmpty()) {
       return;
     }
-    List<String> current = source.partitions();
     for (String partition : target.partitions()) {
-      if (!definition.partitions().contains(partition) && !current.contains(partition)) {
+      if (!definition.partitions().contains(partition)) {
         terminal.note(
             "dropping the partition %s of %s, like its source".formatted(partition, target));
         target.dropPartition(partition);

@@ -6,7 +6,6 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.Page;
 import io.elanus.cli.client.RowScanner;
-import java.math.BigDecimal;
 import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Set;
@@ -51,9 +50,7 @@ record TimeField(String name, DataType type) {
     return switch (type) {
       case INT32, INT64 -> Long.toString(times.integerAt(row));
       case DOUBLE ->
-          Double.isFinite(times.doubleAt(row))
-              ? BigDecimal.valueOf(times.doubleAt(row)).toPlainString()
-              : null;
+          Double.isFinite(times.doubleAt(row)) ? Double.toString(times.doubleAt(row)) : null;
       default -> times.stringAt(row).isEmpty() ? null : times.stringAt(row);
     };
   }
