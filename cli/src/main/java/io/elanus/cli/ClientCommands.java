@@ -31,6 +31,7 @@ public final class ClientCommands {
           Map.entry("models", new ModelsCommand()),
           Map.entry("export", new ExportCommand()),
           Map.entry("replication", new ReplicationCommand()),
+          Map.entry("requests", new RequestsCommand()),
           Map.entry("undrop", new UndropCommand()),
           Map.entry("upgrade", new UpgradeCommand()));
 

@@ -69,6 +69,7 @@ class ConnectionOptionsTest {
             List.of("update", "films", "id == 1", "{\"vector\": [2.5, 3.5]}"),
             List.of("drop", "films"),
             List.of("undrop", "films"),
+            List.of("requests"),
             List.of("upgrade"),
             List.of("replication", "status"));
   }

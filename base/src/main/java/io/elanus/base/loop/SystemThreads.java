@@ -222,6 +222,11 @@ public final class SystemThreads implements Threads {
     return CpuClock.THREADS.getCurrentThreadCpuTime(); // Always -1 on a virtual thread.
   }
 
+  @Override
+  public long cpuNanos(Thread thread) {
+    return CpuClock.THREADS.getThreadCpuTime(thread.threadId());
+  }
+
   /// Defers loading the management classes, which would delay the start of every command.
   private static final class CpuClock {
     static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();

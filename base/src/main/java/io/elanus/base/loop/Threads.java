@@ -58,6 +58,11 @@ public interface Threads extends AutoCloseable {
     return 0;
   }
 
+  /// Like [#cpuNanos()], for any live thread.
+  default long cpuNanos(Thread thread) {
+    return 0;
+  }
+
   /// Returns the names of the [event loops][#loop] that have been running one task for `limit` or
   /// longer. Does not block.
   default List<String> stalledLoops(Duration limit) {

@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /// One part of a request, such as the read of a shard: schedules its steps and accounts for the
 /// memory that they allocate in the request's [Reservation].
@@ -35,6 +36,7 @@ public final class Execution {
   private long reservedBytes;
   private WorkCounts counts = WorkCounts.NONE;
   private volatile boolean countsDiskReads;
+  private volatile @Nullable CpuMeter meter;
 
   /// Creates an execution.
   ///
@@ -67,6 +69,17 @@ public final class Execution {
     return this;
   }
 
+  /// Charges the CPU time of all later tasks on the pool to `cpu`, if any. Returns this execution.
+  public Execution metered(@Nullable CpuMeter cpu) {
+    meter = cpu;
+    return this;
+  }
+
+  private Runnable withMeter(Runnable task) {
+    CpuMeter cpu = meter;
+    return cpu == null ? task : () -> cpu.run(task);
+  }
+
   /// Returns the total of the calling thread, of which a step counts the increase.
   long threadDiskReadBytes() {
     return countsDiskReads ? pool.diskReadBytes() : 0;
@@ -88,12 +101,12 @@ public final class Execution {
 
   /// Queues `task` as [FairPool#execute] does, outside any scope.
   public void execute(Runnable task) {
-    pool.execute(fairnessKey, cancellation, task);
+    pool.execute(fairnessKey, cancellation, withMeter(task));
   }
 
   /// Runs `task` as [FairPool#executeIfIdle] does, outside any scope.
   public boolean executeIfIdle(Runnable task) {
-    return pool.executeIfIdle(fairnessKey, task);
+    return pool.executeIfIdle(fairnessKey, withMeter(task));
   }
 
   /// Runs a step in this execution's scope: on the calling thread if `expectedBytes` are free,

@@ -30,6 +30,7 @@ public final class Launcher {
           "load",
           "drop",
           "models",
+          "requests",
           "undrop",
           "upgrade",
           "replication",

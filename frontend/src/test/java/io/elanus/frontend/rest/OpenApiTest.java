@@ -10,6 +10,7 @@ import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.frontend.rest.route.RestRoute;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.api.RequestApi;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.http.HttpCall;
 import io.elanus.wire.http.HttpReply;
@@ -49,6 +50,7 @@ class OpenApiTest {
                       Authenticator.class,
                       (_, called, _) ->
                           called.getReturnType() == boolean.class ? (Object) false : notFound());
+              case "requests" -> stub(RequestApi.class, (_, _, _) -> notFound());
               default -> notFound();
             };
     return stub(ProxyApi.class, behavior);

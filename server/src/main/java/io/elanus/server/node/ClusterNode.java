@@ -380,7 +380,11 @@ public final class ClusterNode extends ServerNode {
     HttpReply notFound = HttpReply.text(404, "this port serves only internal RPC");
     InternalServer rpc =
         new InternalServer(
-            runtime.threads().clock(), runtime.tracer(), runtime.memory(), runtime.loops());
+            runtime.threads().clock(),
+            runtime.tracer(),
+            runtime.memory(),
+            runtime.loops(),
+            process().requests());
     try {
       PortServer server =
           runtime.register(

@@ -23,6 +23,8 @@ import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.context.ProxyServices;
 import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.role.proxy.quota.QuotaPeers;
+import io.elanus.role.proxy.running.RequestSurvey;
+import io.elanus.role.proxy.running.RunningRequests;
 import io.elanus.role.query.QueryConfig;
 import io.elanus.role.query.QueryMetrics;
 import io.elanus.role.query.delegator.DelegatorDeps;
@@ -68,6 +70,7 @@ import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QuotaService;
 import io.elanus.wire.service.ReplicationService;
+import io.elanus.wire.service.RequestService;
 import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TailService;
@@ -136,6 +139,7 @@ public final class ClusterProcess implements AutoCloseable {
   private final SessionKeeper session;
   private final FailureDetector detector;
   private final Failsafe failsafe;
+  private final RunningRequests requests;
   private final Map<Class<?>, Object> services = new LinkedHashMap<>();
   private final List<AutoCloseable> resources = new ArrayList<>();
   private final @Nullable ProxyNode proxy;
@@ -190,6 +194,8 @@ public final class ClusterProcess implements AutoCloseable {
     this.failsafe =
         register(new Failsafe(storage.meta(), threads, loop, ttl, session, members, this::isKept));
     services.put(FailsafeService.class, failsafe);
+    this.requests = new RunningRequests(threads, host.rng().split("requests").nextLong());
+    services.put(RequestService.class, requests);
     if (roles.contains(Role.COORDINATOR)) {
       candidate = newCandidate();
       register(() -> candidate().close());
@@ -426,6 +432,7 @@ public final class ClusterProcess implements AutoCloseable {
                     host.memory(),
                     host.usage(),
                     quotaPeers(),
+                    new RequestSurvey(requests, this::requestServices, host.threads().clock()),
                     storage.hasSlowWal()),
                 settings.proxy()));
     proxyCaches =
@@ -437,13 +444,21 @@ public final class ClusterProcess implements AutoCloseable {
     return node;
   }
 
+  private List<RequestService> requestServices() {
+    return members.all().stream().map(each -> members.connect(each, RequestService.class)).toList();
+  }
+
+  RunningRequests requests() {
+    return requests;
+  }
+
   private QuotaPeers quotaPeers() {
     var proxies = members.registry(Role.PROXY, ProxyCacheService.class);
     return new QuotaPeers(leader.client(QuotaService.class), () -> proxies.nodes().size());
   }
 
-  /// Returns the local services, keyed by their `wire.service` interface. Except for
-  /// [ProbeService], they reject calls unless [#isAlive] or the [Failsafe] allows a read.
+  /// Returns the local services, keyed by their `wire.service` interface. Except for [ProbeService]
+  /// and [RequestService], they reject calls unless [#isAlive] or the [Failsafe] allows a read.
   public Map<Class<?>, Object> services() {
     return Map.copyOf(services);
   }

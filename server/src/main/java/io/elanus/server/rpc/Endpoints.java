@@ -13,6 +13,7 @@ import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QuotaService;
 import io.elanus.wire.service.ReplicationService;
+import io.elanus.wire.service.RequestService;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TailService;
 import io.elanus.wire.service.TsoService;
@@ -44,6 +45,7 @@ final class Endpoints {
               QueryNodeService.class,
               QuotaService.class,
               ReplicationService.class,
+              RequestService.class,
               StreamingService.class,
               TailService.class,
               TsoService.class,

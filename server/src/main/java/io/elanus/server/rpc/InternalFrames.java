@@ -77,6 +77,14 @@ final class InternalFrames {
   static final Metadata.Key<String> EXPLAIN =
       Metadata.Key.of("elanus-explain", Metadata.ASCII_STRING_MARSHALLER);
 
+  /// The gRPC header with the id of the running request for which a read is made.
+  static final Metadata.Key<String> REQUEST =
+      Metadata.Key.of("elanus-request", Metadata.ASCII_STRING_MARSHALLER);
+
+  /// The gRPC trailer with the CPU nanoseconds of such a read, in decimal.
+  static final Metadata.Key<String> CPU =
+      Metadata.Key.of("elanus-cpu", Metadata.ASCII_STRING_MARSHALLER);
+
   private InternalFrames() {}
 
   record Request(CallContext context, InternalBody body) {}

@@ -13,7 +13,10 @@ import io.elanus.base.time.Deadline;
 import io.elanus.base.trace.RecordedSpan;
 import io.elanus.base.trace.Span;
 import io.elanus.base.trace.Tracer;
+import io.elanus.base.work.CpuMeter;
+import io.elanus.role.proxy.running.RunningRequests;
 import io.elanus.server.transport.EventLoops;
+import io.elanus.wire.access.Caller;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
 import io.grpc.Metadata;
@@ -44,8 +47,11 @@ public final class InternalServer {
 
   private final MemoryPool requests;
   private final EventLoops loops;
+  private final RunningRequests running;
 
-  public InternalServer(Clock clock, Tracer tracer, MemoryBudget memory, EventLoops loops) {
+  public InternalServer(
+      Clock clock, Tracer tracer, MemoryBudget memory, EventLoops loops, RunningRequests running) {
+    this.running = running;
     this.requests = memory.pool(MemoryUse.REQUESTS);
     this.loops = loops;
     this.clock = clock;
@@ -91,6 +97,9 @@ public final class InternalServer {
     /// until then.
     private final CompletableFuture<Done> closed = new CompletableFuture<>();
 
+    /// Meters a read for a running request.
+    private final @Nullable CpuMeter cpu;
+
     private @Nullable ByteBuffer frame;
 
     /// The span that records an explained call.
@@ -102,6 +111,8 @@ public final class InternalServer {
         ServerCall<ByteBuffer, ByteBuffer> call,
         Metadata headers) {
       this.isExplained = endpoint.isRead() && headers.containsKey(InternalFrames.EXPLAIN);
+      String request = endpoint.isRead() ? headers.get(InternalFrames.REQUEST) : null;
+      this.cpu = request == null ? null : running.newMeter(request);
       this.endpoint = endpoint;
       this.service = service;
       this.call = call;
@@ -124,13 +135,13 @@ public final class InternalServer {
     }
 
     private void serve(ByteBuffer received) {
-      invoke(received)
+      (cpu == null ? invoke(received) : running.runPart(cpu, () -> invoke(received)))
           .whenCompleteAsync(
               (response, fault) -> {
                 try {
                   recorded.end();
                   if (!cancellation.isCancelled()) {
-                    send(call, encodeResponse(endpoint, response, recorded, fault));
+                    send(call, encodeResponse(endpoint, response, recorded, fault), cpu);
                   }
                 } finally {
                   closed.thenRun(memory::close);
@@ -164,7 +175,8 @@ public final class InternalServer {
           memory.force(requestBytes);
         }
         Q body = request.body().decode(endpoint.request());
-        CallContext context = request.context().withCancellation(cancellation).withMemory(memory);
+        CallContext context =
+            metered(request.context().withCancellation(cancellation).withMemory(memory));
         if (isExplained) {
           recorded = RecordedSpan.begin("Remote-Read", clock, context.span());
         }
@@ -185,6 +197,16 @@ public final class InternalServer {
       } catch (RuntimeException e) {
         return CompletableFuture.failedFuture(e);
       }
+    }
+
+    private CallContext metered(CallContext context) {
+      if (cpu == null) {
+        return context;
+      }
+      // A copy, because the calls without a user share one caller.
+      Caller caller = context.caller().unbound();
+      caller.account().meterWith(cpu);
+      return context.withCaller(caller);
     }
 
     /// Ends waits for memory early enough for the retriable error to reach the client. The margin
@@ -222,12 +244,17 @@ public final class InternalServer {
     }
   }
 
-  private static void send(ServerCall<ByteBuffer, ByteBuffer> call, ByteBuffer frame) {
+  private static void send(
+      ServerCall<ByteBuffer, ByteBuffer> call, ByteBuffer frame, @Nullable CpuMeter cpu) {
+    Metadata trailers = new Metadata();
+    if (cpu != null) {
+      trailers.put(InternalFrames.CPU, Long.toString(cpu.nanos()));
+    }
     // ServerCall is not thread-safe, and the response can complete on any thread.
     synchronized (call) {
       call.sendHeaders(new Metadata());
       call.sendMessage(frame);
-      call.close(Status.OK, new Metadata());
+      call.close(Status.OK, trailers);
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.elanus.server.rpc;
 
+import com.google.common.primitives.Longs;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -7,6 +8,7 @@ import io.elanus.base.loop.LoopThread;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
+import io.elanus.base.work.CpuMeter;
 import io.elanus.server.transport.EventLoops;
 import io.elanus.server.transport.InternalBuffers;
 import io.elanus.wire.service.CallContext;
@@ -149,7 +151,8 @@ public final class RpcConnection implements AutoCloseable {
               }
             }));
     ClientCall<ByteBuffer, ByteBuffer> call = newCall(endpoint, options);
-    call.start(new ResponseListener(endpoint, tracker, responseFrame), headers(context));
+    CpuMeter cpu = endpoint.isRead() ? context.caller().account().cpu() : null;
+    call.start(new ResponseListener(endpoint, tracker, responseFrame, cpu), headers(context, cpu));
     call.request(1);
     call.sendMessage(frame);
     call.halfClose();
@@ -167,8 +170,11 @@ public final class RpcConnection implements AutoCloseable {
     return decoded;
   }
 
-  private static Metadata headers(CallContext context) {
+  private static Metadata headers(CallContext context, @Nullable CpuMeter cpu) {
     Metadata headers = new Metadata();
+    if (cpu != null) {
+      headers.put(InternalFrames.REQUEST, cpu.id());
+    }
     if (context.span().filterProfile() != null) {
       headers.put(InternalFrames.EXPLAIN, "true");
     }
@@ -250,10 +256,15 @@ public final class RpcConnection implements AutoCloseable {
     private final Endpoint<?, ?> endpoint;
     private final SendTracker tracker;
     private final CompletableFuture<ByteBuffer> responseFrame;
+    private final @Nullable CpuMeter cpu;
     private @Nullable ByteBuffer frame;
 
     ResponseListener(
-        Endpoint<?, ?> endpoint, SendTracker tracker, CompletableFuture<ByteBuffer> responseFrame) {
+        Endpoint<?, ?> endpoint,
+        SendTracker tracker,
+        CompletableFuture<ByteBuffer> responseFrame,
+        @Nullable CpuMeter cpu) {
+      this.cpu = cpu;
       this.endpoint = endpoint;
       this.tracker = tracker;
       this.responseFrame = responseFrame;
@@ -266,6 +277,11 @@ public final class RpcConnection implements AutoCloseable {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
+      Long cpuNanos =
+          Longs.tryParse(Objects.requireNonNullElse(trailers.get(InternalFrames.CPU), ""));
+      if (cpu != null && cpuNanos != null) {
+        cpu.add(cpuNanos);
+      }
       ByteBuffer received = frame;
       if (status.isOk() && received != null) {
         responseFrame.complete(received);

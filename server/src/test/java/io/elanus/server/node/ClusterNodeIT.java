@@ -39,6 +39,7 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.NodeService;
 import io.elanus.wire.service.QueryCoordService;
+import io.elanus.wire.service.RequestService;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import java.io.IOException;
@@ -345,6 +346,27 @@ class ClusterNodeIT {
   @Test
   void clusterPassesClientScenario() throws Exception {
     runClientScenario(() -> assertHandedOff(ROWS));
+    assertAnotherProxyCancelsAQuery();
+  }
+
+  /// The query computes on the QueryNode, two calls away from its proxy.
+  private void assertAnotherProxyCancelsAQuery() throws Exception {
+    var sender = new RunawayRequests(client, URI.create(baseUri).getPort(), /* token= */ "");
+    var operator = new RunawayRequests(client, start(Role.PROXY).port(), /* token= */ "");
+    sender.createTexts();
+    sender.ok("collections/flush", Map.of("collectionName", "texts"));
+    new BackgroundWork(managementPort).awaitIdle();
+    RequestService worker = Objects.requireNonNull(queryNode).process().requests();
+    var all = new RequestService.ListRequests(/* ofAllUsers= */ true);
+    Callable<Boolean> isWorking =
+        () -> !worker.list(CallContext.background("test"), all).join().parts().isEmpty();
+
+    CompletableFuture<JsonNode> response = sender.start("entities/query");
+    JsonNode request = operator.awaitBusy(response);
+    await(isWorking);
+
+    assertThat(operator.assertCancels(request, response)).contains("cancelled");
+    await(() -> !isWorking.call());
   }
 
   @Test

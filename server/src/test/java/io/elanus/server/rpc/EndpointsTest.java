@@ -23,6 +23,7 @@ import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QuotaService;
 import io.elanus.wire.service.ReplicationService;
+import io.elanus.wire.service.RequestService;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TailService;
 import io.elanus.wire.service.TsoService;
@@ -119,6 +120,7 @@ class EndpointsTest {
             DataCoordService.class,
             QueryNodeService.class,
             ReplicationService.class,
+            RequestService.class,
             WalRetention.class);
   }
 

@@ -1,9 +1,11 @@
 package io.elanus.server.rpc;
 
+import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.SystemClock;
 import io.elanus.base.trace.Tracer;
+import io.elanus.role.proxy.running.RunningRequests;
 import io.elanus.server.transport.Admission;
 import io.elanus.server.transport.EventLoops;
 import io.elanus.server.transport.PortConfig;
@@ -28,6 +30,8 @@ public final class LoopbackNetwork implements AutoCloseable {
 
   private final EventLoops loops;
   final MemoryBudget memory = MemoryBudget.unlimited();
+  final SystemThreads threads = new SystemThreads("loopback", (_, _) -> {});
+  final RunningRequests running = new RunningRequests(threads, /* firstId= */ 1);
   private final InternalAuth auth;
   private final List<PortServer> servers = new ArrayList<>();
   private final List<RpcConnection> connections = new ArrayList<>();
@@ -43,7 +47,7 @@ public final class LoopbackNetwork implements AutoCloseable {
 
   /// Returns a factory for this process's service definitions.
   public InternalServer services() {
-    return new InternalServer(SystemClock.INSTANCE, Tracer.NONE, memory, loops);
+    return new InternalServer(SystemClock.INSTANCE, Tracer.NONE, memory, loops, running);
   }
 
   /// Serves `services` on a free port.
@@ -103,5 +107,6 @@ public final class LoopbackNetwork implements AutoCloseable {
     connections.forEach(RpcConnection::close);
     servers.forEach(PortServer::close);
     loops.close();
+    threads.close();
   }
 }

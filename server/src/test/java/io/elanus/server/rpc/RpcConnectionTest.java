@@ -16,6 +16,7 @@ import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.SystemClock;
+import io.elanus.base.work.CpuMeter;
 import io.elanus.base.work.WorkCounts;
 import io.elanus.server.transport.PortServer;
 import io.elanus.wire.access.Caller;
@@ -29,6 +30,7 @@ import io.elanus.wire.service.OutputLimit;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
+import io.elanus.wire.service.RequestService;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TsoService;
 import io.elanus.wire.status.WireStatus;
@@ -39,6 +41,7 @@ import java.net.SocketException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
@@ -339,6 +342,42 @@ class RpcConnectionTest {
 
     assertThat(received.resultNow().user()).isEqualTo("ann");
     assertThat(received.resultNow().bindings()).isEmpty();
+  }
+
+  @Test
+  void chargesTheCpuTimeOfAReadToItsRequest() {
+    CpuMeter cpu = new CpuMeter("r1", calling.threads);
+    Caller caller = new Caller("", Operation.QUERY, "");
+    caller.account().meterWith(cpu);
+    CompletableFuture<Void> charged = new CompletableFuture<>();
+    CompletableFuture<Object> result = new CompletableFuture<>();
+    Object node =
+        Proxy.newProxyInstance(
+            QueryNodeService.class.getClassLoader(),
+            new Class<?>[] {QueryNodeService.class},
+            (_, _, arguments) -> {
+              Objects.requireNonNull(((CallContext) arguments[0]).caller().account().cpu()).add(7);
+              charged.complete(null);
+              return result;
+            });
+    int port = serving.listen(serving.services().serve(QueryNodeService.class, node)).port();
+    var request =
+        new QueryNodeService.FetchRows(
+            new QueryNodeService.RowRef[0], List.of(), OutputLimit.LARGEST);
+
+    var response =
+        calling
+            .connect(port)
+            .client(QueryNodeService.class)
+            .fetch(CONTEXT.withCaller(caller), request);
+    charged.join();
+    var all = new RequestService.ListRequests(/* ofAllUsers= */ true);
+    assertThat(serving.running.list(CONTEXT, all).join().parts())
+        .containsExactly(new RequestService.Part("r1", 7));
+
+    result.completeExceptionally(DbException.of(ErrorCode.SEGMENT_NOT_LOADED));
+    failure(response);
+    assertThat(cpu.nanos()).isEqualTo(7);
   }
 
   @Test

@@ -31,6 +31,7 @@ public final class RestV2Routes {
     routes.addAll(new PrivilegeGroupRoutes(proxy).routes());
     routes.addAll(new QueryRoutes(proxy, clock).routes());
     routes.addAll(new QuotaRoutes(proxy).routes());
+    routes.addAll(new RequestRoutes(proxy).routes());
     routes.addAll(new RoleRoutes(proxy).routes());
     routes.addAll(new RowPolicyRoutes(proxy).routes());
     routes.addAll(new SchemaRoutes(proxy).routes());

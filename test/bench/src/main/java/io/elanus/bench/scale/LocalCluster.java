@@ -19,6 +19,7 @@ import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.node.ProxyNode;
+import io.elanus.role.proxy.running.RunningRequests;
 import io.elanus.server.cluster.Connector;
 import io.elanus.server.cluster.Membership;
 import io.elanus.server.cluster.Role;
@@ -181,7 +182,12 @@ final class LocalCluster implements AutoCloseable {
             /* tls= */ null,
             network(role),
             InternalAuth.NONE.protect(
-                new InternalServer(threads.clock(), Tracer.NONE, memory, network(role))
+                new InternalServer(
+                        threads.clock(),
+                        Tracer.NONE,
+                        memory,
+                        network(role),
+                        new RunningRequests(threads, 0))
                     .serveAll(observed)),
             _ -> CompletableFuture.completedFuture(HttpReply.text(404, "")),
             new Admission(threads.clock(), new Rng(1), memory, _ -> Runnable::run),

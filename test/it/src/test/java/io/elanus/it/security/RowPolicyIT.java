@@ -90,7 +90,7 @@ class RowPolicyIT {
   private static final String WITHOUT_ROWS =
       """
       CreateRowPolicy UpdateRowPolicy DropRowPolicy ListRowPolicies SetRLSPrincipalTags SkipRLS
-      GetRLSPrincipalTags ListRLSPrincipals DeleteRLSPrincipalTags
+      GetRLSPrincipalTags ListRLSPrincipals DeleteRLSPrincipalTags ListRequests CancelRequest
       RunAnalyzer AlterDatabase CreateDatabase DescribeDatabase DropDatabase ListDatabases
       AddCollectionField AddCollectionFunction AddCollectionStructField AlterAlias
       AlterCollectionField AlterCollectionFunction BatchDescribeCollection CreateAlias

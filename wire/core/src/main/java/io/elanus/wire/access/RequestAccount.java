@@ -1,6 +1,7 @@
 package io.elanus.wire.access;
 
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.work.CpuMeter;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -11,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 public final class RequestAccount {
   private volatile @Nullable CollectionId collection;
   private volatile @Nullable Consumer<Throwable> failureMeter;
+  private volatile @Nullable CpuMeter cpu;
   private volatile boolean hasFailedCall;
   private volatile boolean isRestricted;
   private volatile PrincipalClaim claim = PrincipalClaim.NONE;
@@ -43,6 +45,16 @@ public final class RequestAccount {
   /// Returns the collection that the request has resolved last, or null if there is none.
   public @Nullable CollectionId collection() {
     return collection;
+  }
+
+  /// Sets the meter to which the later tasks and reads of the request are charged.
+  public void meterWith(CpuMeter meter) {
+    cpu = meter;
+  }
+
+  /// Returns the meter of the request, or null unless it is listed among the running ones.
+  public @Nullable CpuMeter cpu() {
+    return cpu;
   }
 
   /// Returns true the first time, and false afterwards.

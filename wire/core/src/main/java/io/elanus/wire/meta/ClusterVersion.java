@@ -36,7 +36,10 @@ public final class ClusterVersion {
   /// From this version on, every node tolerates typos and prefixes in searches and in `text_match`.
   public static final int TYPOS = 13;
 
-  public static final int LATEST = 13;
+  /// From this version on, every process lists and cancels its running requests.
+  public static final int RUNNING_REQUESTS = 14;
+
+  public static final int LATEST = 14;
 
   /// The version to which tests upgrade. It has the formats of [#LATEST], and its number is so high
   /// that no release will take its data for its own.

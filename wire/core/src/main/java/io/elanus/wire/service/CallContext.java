@@ -116,7 +116,7 @@ public record CallContext(
 
   /// Starts an execution of this request in its [lane][#fairKey] of `pool`.
   public Execution execution(FairPool pool, Object lane) {
-    return new Execution(pool, fairKey(lane), cancellation, memory);
+    return new Execution(pool, fairKey(lane), cancellation, memory).metered(caller.account().cpu());
   }
 
   /// Runs the continuation of an asynchronous step, but not on an event loop if this request is

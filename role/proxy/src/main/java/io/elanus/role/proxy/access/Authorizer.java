@@ -135,6 +135,13 @@ public final class Authorizer {
     }
   }
 
+  /// Returns whether the caller is an administrator, as everyone is without authorization.
+  public CompletableFuture<Boolean> isAdmin(CallContext context) {
+    return isEnabled()
+        ? privileges(context).thenApply(EffectivePrivileges::isAdmin)
+        : CompletableFuture.completedFuture(true);
+  }
+
   /// Requires the admin role, for operations that expose or replace all data and credentials.
   CompletableFuture<Void> requireAdmin(CallContext context) {
     return require(context, ANY, EffectivePrivileges::isAdmin);

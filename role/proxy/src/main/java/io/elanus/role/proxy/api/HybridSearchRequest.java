@@ -34,6 +34,23 @@ public record HybridSearchRequest(
         "maximum of ann search requests is " + MAX_SEARCHES + ", but got " + count);
   }
 
+  /// Returns the target with the first filter of any sub-search, to describe the request to people.
+  public ReadTarget targetWithFirstFilter() {
+    String filter =
+        searches.stream()
+            .map(search -> search.target().filter())
+            .filter(text -> !text.isEmpty())
+            .findFirst()
+            .orElse("");
+    return new ReadTarget(
+        target.database(),
+        target.collection(),
+        target.partitions(),
+        filter,
+        target.templates(),
+        target.outputFields());
+  }
+
   /// Returns a copy with different sub-searches.
   public HybridSearchRequest withSearches(List<SearchRequest> newSearches) {
     return new HybridSearchRequest(target, newSearches, rankParams, consistency, functionScore);

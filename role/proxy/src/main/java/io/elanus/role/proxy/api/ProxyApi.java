@@ -27,6 +27,9 @@ public interface ProxyApi extends DataApi, CatalogApi, JobApi, AdminApi {
   /// method.
   Authenticator authenticator();
 
+  /// Returns the API for the requests that are running.
+  RequestApi requests();
+
   /// Rejects a caller who may not run its operation on any object, so that a frontend can skip
   /// converting the request. Success does not authorize anything.
   ///

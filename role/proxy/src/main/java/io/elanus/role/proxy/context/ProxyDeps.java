@@ -164,7 +164,7 @@ public record ProxyDeps(
               context.cancellation().check();
               return work.get();
             },
-            task -> conversionPool.execute(context.fairKey(lane), context.cancellation(), task))
+            context.execution(conversionPool, lane)::execute)
         .thenCompose(Function.identity());
   }
 

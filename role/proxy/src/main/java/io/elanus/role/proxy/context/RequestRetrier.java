@@ -109,8 +109,8 @@ public final class RequestRetrier {
         call);
   }
 
-  /// Retries `call` while its error is `retriable`. Fails with the last error at the deadline or
-  /// after 60 seconds.
+  /// Retries `call` while its error is `retriable`. Fails with the last error at the deadline,
+  /// after 60 seconds, or once the request is cancelled.
   public <T> CompletableFuture<T> onError(
       CallContext context, Predicate<DbException> retriable, Supplier<CompletableFuture<T>> call) {
     return retry(context, retriable, BACKOFF, _ -> {}, call);
@@ -127,7 +127,10 @@ public final class RequestRetrier {
         (cause, retries) -> {
           DbException error = WireStatus.classify(cause);
           Duration delay = backoff.delay(retries);
-          if (!retriable.test(error) || !hasTimeFor(context, delay) || giveUp.hasPassed(clock())) {
+          if (!retriable.test(error)
+              || !hasTimeFor(context, delay)
+              || giveUp.hasPassed(clock())
+              || context.cancellation().isCancelled()) {
             throw error;
           }
           return delay;

@@ -36,6 +36,8 @@ import io.elanus.role.proxy.quota.QuotaPeers;
 import io.elanus.role.proxy.read.AnalyzerTask;
 import io.elanus.role.proxy.read.ReadStepRunner;
 import io.elanus.role.proxy.read.ShardReader;
+import io.elanus.role.proxy.running.RequestSurvey;
+import io.elanus.role.proxy.running.RunningRequests;
 import io.elanus.role.proxy.search.HybridSearchTask;
 import io.elanus.role.proxy.search.RecallSampler;
 import io.elanus.role.proxy.search.SearchPlanner;
@@ -54,6 +56,7 @@ import io.elanus.wire.service.Done;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.ProxyCacheService.InvalidateCache;
 import io.elanus.wire.service.QueryCoordService;
+import io.elanus.wire.service.RequestService;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -90,6 +93,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
       MemoryBudget memory,
       UsageLedger usage,
       QuotaPeers quotaPeers,
+      RequestSurvey requests,
       boolean hasSlowWal) {
     /// Creates the environment of the proxy of a standalone server.
     public Environment(
@@ -99,7 +103,17 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
         InferenceRuntime models,
         MemoryBudget memory,
         UsageLedger usage) {
-      this(threads, rng, metrics, models, memory, usage, QuotaPeers.NONE, /* hasSlowWal= */ false);
+      this(
+          threads,
+          rng,
+          metrics,
+          models,
+          memory,
+          usage,
+          QuotaPeers.NONE,
+          new RequestSurvey(
+              new RunningRequests(threads, rng.split("requests").nextLong()), threads.clock()),
+          /* hasSlowWal= */ false);
     }
   }
 
@@ -146,31 +160,41 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
             new RowPolicyEnforcer(
                 authorizer, caches.collections(), services.catalog(), memory.requestCache()));
     this.fileSourceRegistration = FileResourceCache.register(deps.files());
-    WalWriter writer = new WalWriter(services.streaming(), services.tso(), retry);
     this.readSteps =
         new ReadStepRunner(threads, usage, config.requests().maxOutputBytes(), caches.version());
     ShardReader shardReader = new ShardReader(deps, readSteps);
     this.recall =
         new RecallSampler(
             shardReader, config.recall(), threads.clock(), memory, environment.metrics());
-    Rng iteratorRng = environment.rng().split("proxy/search-iterator");
-    SearchPlanner planner = new SearchPlanner(config, iteratorRng, memory.requestCache());
     this.quotas = newQuotaManager(services, environment, config);
     this.ddl = new DdlTask(deps);
 
-    this.pipeline = new RequestPipeline(deps, authorizer, metrics, quotas);
-    var tasks =
-        new RequestDispatcher.Tasks(
-            new InsertTask(deps, writer, shardReader, authorizer::mayUpsert),
-            new UpsertTask(deps, writer, shardReader),
-            new UpdateTask(deps, shardReader, writer),
-            new DeleteTask(deps, shardReader, writer),
-            new SearchTask(deps, shardReader, planner, recall),
-            new HybridSearchTask(deps, shardReader, planner, recall),
-            new QueryTask(deps, shardReader),
-            new AnalyzerTask(deps, readSteps));
+    this.pipeline =
+        new RequestPipeline(deps, authorizer, metrics, quotas, environment.requests().local());
+    var tasks = newTasks(environment, authorizer, shardReader);
     this.dispatcher = new RequestDispatcher(deps, pipeline, tasks, ddl, access, authorizer);
     deps.modelPins().adoptAll();
+  }
+
+  private RequestDispatcher.Tasks newTasks(
+      Environment environment, Authorizer authorizer, ShardReader shardReader) {
+    WalWriter writer =
+        new WalWriter(deps.services().streaming(), deps.services().tso(), deps.retry());
+    Rng iteratorRng = environment.rng().split("proxy/search-iterator");
+    SearchPlanner planner =
+        new SearchPlanner(deps.config(), iteratorRng, environment.memory().requestCache());
+    // Any user can start a survey, which calls every process.
+    RequestService survey = lookups.limit(RequestService.class, environment.requests());
+    return new RequestDispatcher.Tasks(
+        new InsertTask(deps, writer, shardReader, authorizer::mayUpsert),
+        new UpsertTask(deps, writer, shardReader),
+        new UpdateTask(deps, shardReader, writer),
+        new DeleteTask(deps, shardReader, writer),
+        new SearchTask(deps, shardReader, planner, recall),
+        new HybridSearchTask(deps, shardReader, planner, recall),
+        new QueryTask(deps, shardReader),
+        new AnalyzerTask(deps, readSteps),
+        new RequestControl(pipeline, authorizer, deps.caches().version(), survey));
   }
 
   private static QuotaManager newQuotaManager(

@@ -23,6 +23,7 @@ import io.elanus.role.proxy.api.HybridSearchRequest;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.api.QueryRequest;
 import io.elanus.role.proxy.api.QueryResponse;
+import io.elanus.role.proxy.api.RequestApi;
 import io.elanus.role.proxy.api.SearchRequest;
 import io.elanus.role.proxy.api.SearchResponse;
 import io.elanus.role.proxy.api.UserUpdate;
@@ -78,7 +79,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 final class RequestDispatcher implements ProxyApi {
-  /// The tasks that implement [io.elanus.role.proxy.api.DataApi].
+  /// The tasks that implement [io.elanus.role.proxy.api.DataApi], and their control.
   record Tasks(
       InsertTask insert,
       UpsertTask upsert,
@@ -87,7 +88,8 @@ final class RequestDispatcher implements ProxyApi {
       SearchTask search,
       HybridSearchTask hybridSearch,
       QueryTask query,
-      AnalyzerTask analyzer) {}
+      AnalyzerTask analyzer,
+      RequestApi requests) {}
 
   private final ProxyDeps deps;
   private final ProxyServices services;
@@ -248,6 +250,11 @@ final class RequestDispatcher implements ProxyApi {
   @Override
   public Authenticator authenticator() {
     return access;
+  }
+
+  @Override
+  public RequestApi requests() {
+    return tasks.requests();
   }
 
   @Override
@@ -727,7 +734,7 @@ final class RequestDispatcher implements ProxyApi {
     return pipeline.runRead(
         Operation.HYBRID_SEARCH,
         context,
-        request.target(),
+        request.targetWithFirstFilter(),
         request.searches().stream().mapToInt(RequestDispatcher::quotaCost).sum(),
         response -> response.stats().longestWait(),
         () -> {

@@ -8,6 +8,7 @@ import io.elanus.role.proxy.access.AccessRule;
 import io.elanus.role.proxy.access.Authorizer;
 import io.elanus.role.proxy.api.DdlDescriptor;
 import io.elanus.role.proxy.api.ReadTarget;
+import io.elanus.role.proxy.api.SlowQuery;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
@@ -16,6 +17,7 @@ import io.elanus.role.proxy.context.RequestRetrier;
 import io.elanus.role.proxy.ddl.DdlTask;
 import io.elanus.role.proxy.quota.QuotaManager;
 import io.elanus.role.proxy.quota.QuotaRequest;
+import io.elanus.role.proxy.running.RunningRequests;
 import io.elanus.role.proxy.write.UpdateTask;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.access.RateClass;
@@ -23,6 +25,7 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.ReadResponse;
+import io.elanus.wire.service.RequestService.Summary;
 import io.elanus.wire.status.WireStatus;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -30,10 +33,10 @@ import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
-/// Applies the stages that surround every request, outermost first: authorization, metrics, quota
-/// admission and, for reads, retries. A request is therefore measured and charged once, however
-/// many attempts it takes, and a denied one is not charged. Writes retry inside their tasks, which
-/// know whether an attempt may have been applied.
+/// Applies the stages that surround every request, outermost first: authorization, metrics, the
+/// list of running requests, quota admission and, for reads, retries. A request is therefore
+/// measured and charged once, however many attempts it takes, and a denied one is not charged.
+/// Writes retry inside their tasks, which know whether an attempt may have been applied.
 ///
 /// The `run` methods convert exceptions thrown by `work` into failed futures.
 ///
@@ -43,13 +46,19 @@ final class RequestPipeline {
   private final Authorizer authorizer;
   private final ProxyMetrics metrics;
   private final QuotaManager quotas;
+  private final RunningRequests running;
 
   RequestPipeline(
-      ProxyDeps deps, Authorizer authorizer, ProxyMetrics metrics, QuotaManager quotas) {
+      ProxyDeps deps,
+      Authorizer authorizer,
+      ProxyMetrics metrics,
+      QuotaManager quotas,
+      RunningRequests running) {
     this.deps = deps;
     this.authorizer = authorizer;
     this.metrics = metrics;
     this.quotas = quotas;
+    this.running = running;
   }
 
   /// Authorizes, measures and runs an operation without charging a quota.
@@ -103,15 +112,16 @@ final class RequestPipeline {
       WriteRequest request,
       long bytes,
       Supplier<CompletableFuture<WriteResponse>> work) {
+    Supplier<CompletableFuture<WriteResponse>> listed =
+        listed(
+            operation,
+            context,
+            () -> SlowQueryLog.targetOf(request),
+            () -> admit(context, QuotaRequest.ofWrite(operation, request, bytes), work));
     return authorize(
         context,
         AccessRule.write(request),
-        () ->
-            metrics.measureWrite(
-                operation,
-                context,
-                request,
-                () -> admit(context, QuotaRequest.ofWrite(operation, request, bytes), work)));
+        () -> metrics.measureWrite(operation, context, request, listed));
   }
 
   /// Runs an update as an upsert whose quota cost is known only once its rows have been read.
@@ -150,10 +160,33 @@ final class RequestPipeline {
                             context,
                             RequestRetrier::isDroppedField,
                             () -> read(context, target, work)));
+    Supplier<CompletableFuture<T>> listed =
+        listed(operation, context, () -> SlowQueryLog.targetOf(target, cost), admitted);
     return authorize(
         context,
         AccessRule.collection(target.database(), target.collection()),
-        () -> metrics.measureRead(operation, context, target, cost, longestWait, admitted));
+        () -> metrics.measureRead(operation, context, target, cost, longestWait, listed));
+  }
+
+  /// Wraps `work`, so that it can be seen and cancelled while it runs.
+  private <T> Supplier<CompletableFuture<T>> listed(
+      Operation operation,
+      CallContext context,
+      Supplier<SlowQuery.Target> target,
+      Supplier<CompletableFuture<T>> work) {
+    return () -> running.run(context, () -> summarize(operation, context, target.get()), work);
+  }
+
+  private static Summary summarize(
+      Operation operation, CallContext context, SlowQuery.Target target) {
+    return new Summary(
+        SlowQueryLog.shorten(context.requestId()),
+        context.caller().user(),
+        context.caller().claim().principal(),
+        operation.wireName(),
+        target.database(),
+        target.collection(),
+        target.filter());
   }
 
   /// Forgets the cached schema if a shard has a later one, so that a retry is planned anew.

@@ -52,7 +52,7 @@ final class SlowQueryLog {
   }
 
   /// Also replaces control characters, with which a client could forge log lines.
-  private static String shorten(String text) {
+  static String shorten(String text) {
     String head =
         text.length() <= MAX_TEXT_LENGTH ? text : text.substring(0, MAX_TEXT_LENGTH) + "…";
     return head.replaceAll("\\p{Cntrl}", " ");
