@@ -377,6 +377,13 @@ def test_rows_of_another_shape_are_named_with_their_remedy(page: Page, site: Ser
     assert shop.values("n") == {"a": 1, "b": 3, "e": 1, "Total": 1, '"f': 1, 'g"': 2, "h, i": 8, "Łódź": 9, "j": 10}
 
 
+def test_the_lines_that_the_command_rejects_are_bad_lines(page: Page, site: Server) -> None:
+    shop = Shop(site, "dumps", {"fieldName": "x", "dataType": "FloatVector", "nullable": True, "elementTypeParams": {"dim": 2}}).open(page)
+    files = ["text,n\n----,-\na,1\n", "text\nb\n(1 row)\n", 'text,x\nc,"[16777217, 1]"\nd,"[33554432, 0.5]"\n']
+    assert [each["badLines"] for each in add_all(page, shop, files)] == [[2], [3], [2]]
+    assert shop.values("x") == {"a": None, "b": None, "d": [2**25, 0.5]}
+
+
 def test_paging_through_the_bad_lines_stores_nothing(page: Page, site: Server) -> None:
     shop = Shop(site, "pages").open(page)
     dialog = choose_file(page, "a.csv", "text\na\n" + "b,c,d\n" * 20 + "b,c\n" * 10)

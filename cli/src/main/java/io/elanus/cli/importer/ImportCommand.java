@@ -165,7 +165,7 @@ public final class ImportCommand implements RowCommand {
       }
       keepDynamicTypes(target, schema, converter, terminal);
     }
-    RowWriter writer = writer(invocation, input, definition, converter, replacement != null);
+    RowWriter writer = new RowWriter(invocation, input, definition, converter, replacement != null);
     long rows = isDryRun || appends || syncs || writer.embeds() ? writer.check(exists) : 0;
     ObjectNode json = JsonNodeFactory.instance.objectNode().put("collection", target.name());
     String summary;
@@ -249,26 +249,6 @@ public final class ImportCommand implements RowCommand {
     }
   }
 
-  private static RowWriter writer(
-      Invocation invocation,
-      Input input,
-      CollectionDefinition definition,
-      RowConverter converter,
-      boolean replaces) {
-    RowWriter writer =
-        new RowWriter(
-            input,
-            definition,
-            converter,
-            invocation.has("skip-invalid"),
-            /* marksRows= */ !invocation.has("append") && !converter.isExport(),
-            invocation.terminal());
-    if (replaces && definition.hasUniqueKeys()) {
-      writer.requireDistinctKeys();
-    }
-    return writer;
-  }
-
   private static void printResult(
       ObjectNode json, String summary, RowWriter writer, Terminal terminal) {
     writer.input().skippedFiles().lines().forEach(terminal::note);
@@ -320,13 +300,13 @@ public final class ImportCommand implements RowCommand {
           "the schema is that of the %s collection, so options cannot change it"
               .formatted(exists ? "existing" : "exported"));
     }
-    if (exists) {
-      options.checkMatches(given);
-    }
     if (!exists) {
       models.checkConsent(given.schema(), invocation.options("model"), invocation.has("yes"));
       models.installFor(given.schema());
-    } else if (exported != null) {
+      return given;
+    }
+    options.checkMatches(given);
+    if (exported != null) {
       ServerModels.checkSameWeights(exported.schema(), given.schema());
     }
     return given;
@@ -354,7 +334,7 @@ public final class ImportCommand implements RowCommand {
     }
     // The wrong input must not change the schema.
     RowConverter converter = new RowConverter(input, definition.schema(), typedColumns);
-    writer(invocation, input, definition, converter, /* replaces= */ false)
+    new RowWriter(invocation, input, definition, converter, /* replaces= */ false)
         .check(/* isExisting= */ true);
     FieldSchema field = DerivedFields.checksumField(DerivedFields.CHECKSUM_NAME);
     invocation

@@ -5,6 +5,7 @@ import io.elanus.base.config.Booleans;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionType;
+import io.elanus.cli.Invocation;
 import io.elanus.cli.client.CollectionDefinition;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.Page;
@@ -50,32 +51,37 @@ final class RowWriter {
   private final int batchRows;
   private final List<String> embeddedFields;
   private final boolean skipsInvalid;
+
+  /// Whether a synchronization may remove the rows.
   private final boolean marksRows;
+
+  /// Whether a repeated key is an invalid row even in an export.
+  private final boolean needsDistinctKeys;
+
   private KeySet keys = new KeySet();
   private long finishedRows;
   private long skippedRows;
   private int passes;
   private boolean appends;
-  private boolean needsDistinctKeys;
 
   /// Creates a writer.
   ///
-  /// @param marksRows whether a synchronization may remove the rows
+  /// @param replaces whether the rows are for the successor of a collection
   RowWriter(
+      Invocation invocation,
       Input input,
       CollectionDefinition definition,
       RowConverter converter,
-      boolean skipsInvalid,
-      boolean marksRows,
-      Terminal terminal) {
+      boolean replaces) {
     CollectionSchema schema = definition.schema();
     this.input = input;
     this.definition = definition;
     this.key = schema.primaryKey();
     this.converter = converter;
-    this.skipsInvalid = skipsInvalid;
-    this.terminal = terminal;
-    this.marksRows = marksRows;
+    this.skipsInvalid = invocation.has("skip-invalid");
+    this.terminal = invocation.terminal();
+    this.marksRows = !invocation.has("append") && !converter.isExport();
+    this.needsDistinctKeys = replaces && definition.hasUniqueKeys();
     this.embeddedFields =
         schema.functions().stream()
             .filter(
@@ -83,11 +89,6 @@ final class RowWriter {
             .map(function -> function.inputs().getFirst())
             .toList();
     this.batchRows = embeds() ? EMBEDDED_BATCH_ROWS : BATCH_ROWS;
-  }
-
-  /// Makes a repeated key an invalid row even in an export.
-  void requireDistinctKeys() {
-    needsDistinctKeys = true;
   }
 
   Input input() {
@@ -358,8 +359,6 @@ final class RowWriter {
 
   /// Returns null if the columns have no keys.
   private @Nullable Page pageOf(List<NamedColumn> columns) {
-    return Page.find(columns, key.name())
-        .map(found -> new Page(columns, found.column()))
-        .orElse(null);
+    return Page.find(columns, key.name()).isPresent() ? Page.of(columns, key.name()) : null;
   }
 }

@@ -79,10 +79,6 @@ final class SelectionOptions {
     return existing;
   }
 
-  private String storedJson() {
-    return stored(PROPERTY);
-  }
-
   private String stored(String property) {
     return existing == null ? "{}" : existing.properties().getOrDefault(property, "{}");
   }
@@ -175,7 +171,7 @@ final class SelectionOptions {
         && (root.startsWith(stored) || stored.startsWith(root))) {
       throw new CommandException(
           "the collection's options %s are relative to %s; import that directory, or add --reselect and patterns for this one"
-              .formatted(storedJson(), stored));
+              .formatted(stored(PROPERTY), stored));
     }
   }
 
@@ -319,7 +315,7 @@ final class SelectionOptions {
     if (invocation.has("reselect") && !stored(APPEND_PROPERTY).equals("{}")) {
       target.setProperties(Map.of(APPEND_PROPERTY, "{}"));
     }
-    boolean isChanged = !json().equals(storedJson());
+    boolean isChanged = !json().equals(stored(PROPERTY));
     if (existing != null && (isChanged || !root().equals(storedRoot()))) {
       try {
         target.setProperties(Map.of(PROPERTY, json(), ROOT_PROPERTY, root()));

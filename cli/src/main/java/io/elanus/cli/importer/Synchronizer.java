@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
+import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -96,16 +96,7 @@ final class Synchronizer {
     scan(
         needsPaths ? List.of(checksum, PATH) : List.of(checksum),
         checksum + " is not null",
-        page ->
-            IntStream.range(0, page.rows())
-                .forEach(row ->
-                    classify(
-                        page,
-                        row,
-                        () ->
-                            needsPaths
-                                ? faultOfSource(input, page, row)
-                                : input.inaccessibleSourceOf(/* path= */ null))));
+        eachRow((page, row) -> classify(input, page, row, needsPaths)));
     long keptRows = kept.values().stream().mapToLong(Long::longValue).sum();
     // The rows of a table do not name their file, so they may also be missing from the wrong path.
     if (!needsPaths && 2 * keptRows > stored && !isConfirmed && !isDryRun) {
@@ -137,7 +128,7 @@ final class Synchronizer {
 
   /// Counts a stored row, and adds its key to the writer's if it must stay although the input lacks
   /// it.
-  private void classify(Page page, int row, Supplier<@Nullable String> faultOfSource) {
+  private void classify(Input input, Page page, int row, boolean hasPath) {
     KeySet keys = writer.keys();
     boolean isInInput = keys.contains(page.keys(), row);
     if (!DerivedFields.isMarked(page.keys(), page.column(checksum), row)) {
@@ -149,7 +140,8 @@ final class Synchronizer {
     if (isInInput) {
       return;
     }
-    String fault = faultOfSource.get();
+    String fault =
+        hasPath ? faultOfSource(input, page, row) : input.inaccessibleSourceOf(/* path= */ null);
     if (fault == null) {
       gone++;
     } else {
@@ -186,9 +178,7 @@ final class Synchronizer {
         schema.primaryKey(),
         List.of(PATH),
         /* filter= */ "",
-        page ->
-            IntStream.range(0, page.rows())
-                .forEach(row -> rejectReplacement(faultOfSource(input, page, row))));
+        eachRow((page, row) -> rejectReplacement(faultOfSource(input, page, row))));
   }
 
   private static void rejectReplacement(@Nullable String fault) {
@@ -211,6 +201,10 @@ final class Synchronizer {
     List<String> all = Stream.concat(Stream.of(key.name()), fields.stream()).distinct().toList();
     new RowScanner(target, key, all, /* zone= */ "")
         .scan(List.of(""), filter, /* onlyShared= */ false, (_, page) -> action.accept(page));
+  }
+
+  private static Consumer<Page> eachRow(ObjIntConsumer<Page> action) {
+    return page -> IntStream.range(0, page.rows()).forEach(row -> action.accept(page, row));
   }
 
   private List<String> missingFrom(KeySet keys, Page page) {
@@ -262,9 +256,7 @@ final class Synchronizer {
       scan(
           keptFields,
           Page.keyFilter(key, IntStream.of(rows).mapToObj(page::key).toList()),
-          found ->
-              IntStream.range(0, found.rows())
-                  .forEach(row -> values.put(found.key(row), keptValues(found, row))));
+          eachRow((found, row) -> values.put(found.key(row), keptValues(found, row))));
     }
     return values;
   }

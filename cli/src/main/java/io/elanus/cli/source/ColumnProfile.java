@@ -50,6 +50,9 @@ final class ColumnProfile {
   private static final Pattern SHORTENED =
       Pattern.compile("\\[[-+\\d.e\\s]{1,99}\\s\\.\\.\\.\\s[-+\\d.e\\s]{1,99}]");
 
+  /// An element of a list, as NumPy 2 prints it.
+  private static final Pattern NUMPY_SCALAR = Pattern.compile("np\\.\\w{1,9}\\((\\S{1,40}?)\\),?");
+
   /// No vector and no JSON value is longer, and the tree of a longer cell could fill the heap.
   private static final int MAX_PARSED_CHARS = 1 << 20;
 
@@ -63,7 +66,7 @@ final class ColumnProfile {
   private static final Set<String> NULL_MARKERS =
       Set.of(
           "", "na", "n/a", "#n/a", "#na", "<na>", "nan", "-nan", "null", "none", "#div/0!",
-          "#value!", "#ref!", "#num!", "#name?", "\\n");
+          "#value!", "#ref!", "#num!", "#name?", "#null!", "\\n");
 
   /// The average length from which a text says enough for a model.
   private static final int MIN_PROSE_CHARS = 40;
@@ -261,7 +264,8 @@ final class ColumnProfile {
   /// Reads numbers that are separated by white space, as NumPy prints them, or returns null.
   private static @Nullable JsonNode printedArray(String text) {
     ArrayNode numbers = JsonNodeFactory.instance.arrayNode();
-    for (String element : text.substring(1, text.length() - 1).strip().split("\\s+", -1)) {
+    String plain = NUMPY_SCALAR.matcher(text.substring(1, text.length() - 1)).replaceAll(" $1 ");
+    for (String element : plain.strip().split("\\s+", -1)) {
       JsonNode number = element.contains(",") ? null : DecimalMark.POINT.read(element);
       if (number == null) {
         return null;

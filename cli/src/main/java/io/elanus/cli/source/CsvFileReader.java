@@ -239,6 +239,8 @@ final class CsvFileReader implements FileReader {
           "the file seems to be cut off in this row; if it is complete, end it with a line break");
     } else if (probed.isEmpty() && options.skippedFooter() == null && isFooter(values)) {
       return "the last row looks like a total or a note; --skip-footer 1 omits it, and --skip-footer 0 keeps it";
+    } else if (line.number == unitsLine) {
+      return "the row looks like units, an underline or a second header; --header yes keeps it as data";
     } else if (values.size() < minValues && !options.fillsShortRows()) {
       return countOf(values, columns)
           + "quote values with a line break, or add --fill-short-rows if the others are null";
@@ -247,9 +249,7 @@ final class CsvFileReader implements FileReader {
       return countOf(values, columns)
           + "quote values with the delimiter, name every column, or try --delimiter, or --skip-lines for a title";
     }
-    return line.number == unitsLine
-        ? "the row looks like units, an underline or a second header; --header yes keeps it as data"
-        : null;
+    return null;
   }
 
   private static String countOf(List<String> values, int columns) {

@@ -122,7 +122,8 @@ final class CsvHeader {
               .orElseThrow();
       if (!original.isBlank() && !name.equals(original)) {
         notes.accept(
-            "column %d is named '%s', because its header is repeated".formatted(i + 1, name));
+            "column %d is named '%s', because another column has its field name"
+                .formatted(i + 1, name));
       }
       names.add(name);
     }

@@ -98,9 +98,7 @@ public final class DerivedFields implements AutoCloseable {
 
   /// Returns the field that numbers the passages of the field `text`.
   static FieldSchema passageField(String name, String text) {
-    return FieldSchema.of(0, name, DataType.INT64)
-        .withFlags(FieldSchema.Flags.NONE.nullable(true))
-        .withDescription(PASSAGE + text);
+    return checksumField(name).withDescription(PASSAGE + text);
   }
 
   /// Returns whether the field with this description is a [#checksumField].

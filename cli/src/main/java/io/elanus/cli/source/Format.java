@@ -21,7 +21,6 @@ enum Format {
       case "csv", "tsv", "psv", "tab" -> CSV;
       case "json", "jsonl", "ndjson", "jsonlines", "geojson" -> JSON;
       case "parquet", "pq" -> name(file).endsWith(extension(file)) ? PARQUET : null;
-
       default -> null;
     };
   }

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.apache.commons.io.IOUtils;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -396,8 +397,7 @@ public final class Input implements AutoCloseable {
     private final long totalBytes = Math.max(1, totalBytes(entries));
 
     /// Documents are checked as a whole, and an export must yield an exact copy.
-    private final boolean skipsRowsWithKeys =
-        !selection.allowsSecrets() && passageColumn() == null && exportedCollection() == null;
+    private final boolean skipsRowsWithKeys = !selection.allowsSecrets() && isPlainTable();
 
     private int index;
     private long finishedBytes;
@@ -502,9 +502,7 @@ public final class Input implements AutoCloseable {
     @Override
     public void close() {
       try {
-        if (reader != null) {
-          reader.close();
-        }
+        IOUtils.close(reader);
       } catch (IOException e) {
         throw CommandException.of(entries.get(index).file, e);
       } finally {

@@ -41,6 +41,7 @@ public final class RowConverter {
   private static final Set<String> SYSTEM_FIELDS = Set.of("RowID", "Timestamp", "__virtual_pk__");
   private static final Pattern ACCENT = Pattern.compile("(?<=[A-Za-z])\\p{M}+");
   private static final Pattern NOT_IN_NAME = Pattern.compile("\\W");
+  private static final Pattern NO_OBJECT = Pattern.compile("\\s*+(?!null)[^{]");
   private static final Pattern DATE = Pattern.compile("\\d{4}-\\d{2}-\\d{2}");
 
   /// Leaves room for the suffixes of function outputs within the server's limit of 255.
@@ -160,32 +161,23 @@ public final class RowConverter {
 
   /// Throws the `CommandException` of the first row that a server would reject.
   public void validate(List<Row> rows) {
-    try {
-      RowAssembler.validate(schema, columns(rows), rows.size());
-      if (rows.size() == 1) {
-        requireTexts(rows.getFirst());
-      } else if (schema.functions().stream()
-          .anyMatch(function -> function.type() == FunctionType.TEXT_EMBEDDING)) {
-        rows.forEach(this::requireTexts);
-      }
-    } catch (DbException e) {
-      if (rows.size() == 1) {
-        throw rows.getFirst()
-            .invalid(BOILERPLATE.matcher(String.valueOf(e.getMessage())).replaceAll(""));
-      }
-      validate(rows.subList(0, rows.size() / 2));
-      validate(rows.subList(rows.size() / 2, rows.size()));
-    }
+    withoutInvalid(
+        rows,
+        error -> {
+          throw error;
+        });
   }
 
   /// Returns the valid rows, and passes the error of each other one to `errors`.
   public List<Row> withoutInvalid(List<Row> rows, Consumer<CommandException> errors) {
     try {
-      validate(rows);
+      RowAssembler.validate(schema, columns(rows), rows.size());
+      rows.forEach(this::requireTexts);
       return rows;
-    } catch (CommandException e) {
+    } catch (CommandException | DbException e) {
       if (rows.size() == 1) {
-        errors.accept(e);
+        String reason = BOILERPLATE.matcher(String.valueOf(e.getMessage())).replaceAll("");
+        errors.accept(e instanceof CommandException own ? own : rows.getFirst().invalid(reason));
         return List.of();
       }
       List<Row> valid = new ArrayList<>(withoutInvalid(rows.subList(0, rows.size() / 2), errors));
@@ -233,6 +225,10 @@ public final class RowConverter {
       JsonNode value = convert(row, cell.getKey(), field, cell.getValue());
       if (values.replace(name, value) != null) {
         throw row.invalid("two columns belong to the field " + name);
+      } else if (name.equals(CollectionSchema.DYNAMIC_FIELD)
+          && !value.isBinary()
+          && NO_OBJECT.matcher(value.asString("")).lookingAt()) {
+        throw row.invalid("a column named $meta must have JSON objects; rename it, or --omit it");
       }
     }
 

@@ -555,7 +555,7 @@ public final class SchemaInference {
         && !choices.types().containsKey(column)) {
       explainType(column, profile, isVector);
     }
-    if (profile.hasNullMarkers()) {
+    if (profile.hasNullMarkers() && !(isEmbedded && joiner != null)) {
       notes.accept(
           "values such as NA in the column "
               + column

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import org.apache.commons.io.IOUtils;
 import org.jspecify.annotations.Nullable;
 
 /// Has a child process, `DocumentWorker`, extract the text of PDF, HTML and Office files. A file
@@ -129,8 +130,6 @@ final class TextExtractor implements AutoCloseable {
     if (worker != null) {
       worker.destroyForcibly();
     }
-    if (spool != null) {
-      spool.close();
-    }
+    IOUtils.close(spool);
   }
 }

@@ -405,11 +405,18 @@ class ImportedValuesTest {
       textBlock =
           """
           id,name/--,----/1,Kite/2,Owl/       ; line 2: ; --skip-invalid
+          id|name/--+----/1|Kite/2|Owl/       ; line 2: ; underline
           name/Kite/Owl/(2 rows)/             ; line 4: ; --skip-footer
           """)
   void rejectsWhatTheClientOfADatabasePrintsAroundATable(String lines, String line, String option) {
     assertThatThrownBy(() -> read("a.csv", lines.replace('/', '\n')))
         .hasMessageContainingAll(line, option);
+  }
+
+  @Test
+  void rejectsAColumnNamedLikeTheDynamicFieldUnlessItHasObjects() {
+    assertThatThrownBy(() -> read("a.csv", "vec;$meta\n[1,2];red\n"))
+        .hasMessageContainingAll("line 2: ", "$meta", "--omit");
   }
 
   @Test

@@ -1,9 +1,9 @@
 package io.elanus.engine.documents;
 
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /// Recognizes the page numbers and the running headers and footers of a PDF file: lines at the top
@@ -17,18 +17,13 @@ final class Margins {
 
   static void mark(List<List<Line>> pages) {
     List<List<Line>> edges = pages.stream().map(Margins::edgesOf).toList();
-    Map<String, Integer> counts = new HashMap<>();
-    for (List<Line> page : edges) {
-      page.stream()
-          .map(Margins::keyOf)
-          .distinct()
-          .forEach(key -> counts.merge(key, 1, Integer::sum));
-    }
-    for (List<Line> page : edges) {
-      for (Line line : page) {
-        String key = keyOf(line);
-        line.isMarginal = key.isEmpty() || counts.getOrDefault(key, 0) > 1;
-      }
+    Map<String, Long> counts =
+        edges.stream()
+            .flatMap(page -> page.stream().map(Margins::keyOf).distinct())
+            .collect(Collectors.groupingBy(key -> key, Collectors.counting()));
+    for (Line line : edges.stream().flatMap(List::stream).toList()) {
+      String key = keyOf(line);
+      line.isMarginal = key.isEmpty() || counts.getOrDefault(key, 0L) > 1;
     }
   }
 

@@ -5,7 +5,7 @@ import {parseExactly} from './values.js';
 
 /** The spellings of a missing value that pandas, R, Excel and databases write. */
 const NULL_MARKERS = new Set(['', 'na', 'n/a', '#n/a', '#na', '<na>', 'nan', '-nan', 'null', 'none', '#div/0!', '#value!', '#ref!', '#num!',
-  '#name?', '\\n']);
+  '#name?', '#null!', '\\n']);
 
 const MAX_NUMBER_CHARS = 400;
 
@@ -29,6 +29,9 @@ const GROUPED_CODE = /^\d{3}([ .]\d{3}){2,4}$/;
 
 /** NumPy prints only the ends of an array of more than 1,000 numbers. */
 const SHORTENED = /^\[[-+\d.e\s]{1,99}\s\.\.\.\s[-+\d.e\s]{1,99}]$/;
+
+/** An element of a list, as NumPy 2 prints it. */
+const NUMPY_SCALAR = /np\.\w{1,9}\((\S{1,40}?)\),?/g;
 
 export const isNullMarker = cell => cell.length < 40 && NULL_MARKERS.has(cell.trim().toLowerCase());
 export const isInteger = digits => /^-?\d+$/.test(digits);
@@ -60,7 +63,8 @@ function readContainer(text) {
   try {
     return parseExactly(text);
   } catch {
-    const numbers = /^\[[^,]*]$/.test(text) ? text.slice(1, -1).trim().split(/\s+/).map(each => readNumber(each, '.')) : undefined;
+    const plain = text.replace(NUMPY_SCALAR, ' $1 ');
+    const numbers = /^\[[^,]*]$/.test(plain) ? plain.slice(1, -1).trim().split(/\s+/).map(each => readNumber(each, '.')) : undefined;
     return numbers?.every(Boolean) ? numbers : undefined;
   }
 }

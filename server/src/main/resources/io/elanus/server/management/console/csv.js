@@ -12,6 +12,9 @@ const COMMENT = /^(#(?![,;|])|sep=.$)/;
 const DATE = /^\d{1,4}[-/.]\d{1,2}[-/.]\d{1,4}([ T].*)?$/;
 const TOTAL = /^((grand )?totals?|sum|summe|gesamt|итого|合计|总计|合計):?$/iu;
 
+/** The clients of databases print dashes below the header, and a count below the rows. */
+const UNDERLINE = /^(?=.*--)[-+: ]+$/, ROW_COUNT = /^\(\d+ rows?( affected)?\)$/;
+
 const linesOf = text => text.slice(0, PEEK_CHARS).split(/\r\n|\n|\r/);
 const count = (text, character) => text.split(character).length - 1;
 const filled = cells => cells.filter(cell => cell.trim() !== '');
@@ -109,16 +112,17 @@ function namesOf(header) {
   return repeated ? fail(`It has ${excerpt(repeated)} twice.`) : names;
 }
 
-/** Returns whether the first of `rows` rather has units or further names than data. */
+/** Returns whether the first of `rows` rather has units, further names or an underline than data. */
 function continuesHeader(header, [second, ...rows]) {
   const hasGapOrUnit = header.includes('') || second.some(cell => /^(|[([].*[)\]])$/.test(cell));
-  return rows.length > 1 && !second.some(isTyped) && wordsAboveValues(second, rows) > (hasGapOrUnit ? 0 : 1);
+  return UNDERLINE.test(second.join(''))
+    || (rows.length > 1 && !second.some(isTyped) && wordsAboveValues(second, rows) > (hasGapOrUnit ? 0 : 1));
 }
 
 function isFooter(cells, previous = []) {
   const values = filled(cells);
   return values.length === 1
-    ? previous.length > 1 && isTyped(previous[0]) && cells[0].trim() !== '' && !isTyped(cells[0])
+    ? ROW_COUNT.test(values[0]) || (previous.length > 1 && isTyped(previous[0]) && cells[0].trim() !== '' && !isTyped(cells[0]))
     : TOTAL.test(values[0]?.trim()) && values.some(isTyped);
 }
 
@@ -137,7 +141,7 @@ function shapeChecker({cells: header}, rows, {delimiter, isEnded}, {fillsShortRo
     if (!keepsDoubtfulRows) {
       if (delimiter === '\t' && cells.some(spansRows)) return doubt('A quoted value seems to contain whole rows.', 'hasPlainQuotes');
       if (isLast && isFooter(cells, rows[index - 1]?.cells)) return doubt('The last row looks like a total or a note.');
-      if (index === 0 && continuesHeader(header, sample)) return doubt('The row looks like units or a second header.');
+      if (index === 0 && continuesHeader(header, sample)) return doubt('The row looks like units, an underline or a second header.');
     }
     if (cells.length < min && !fillsShortRows) {
       return {problem: `${counts()} A value with a line break must be in double quotes.`, remedies: ['fillsShortRows']};

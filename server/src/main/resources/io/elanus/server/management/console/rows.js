@@ -16,6 +16,9 @@ const BOOLEANS = new Map([['true', true], ['false', false], ['1', true], ['0', f
 /** The signs, leading zeros and exponents that make a number a code. */
 const CODE = /^(?:\+|(-))?0*(\d+(?:[.,]\d+)?(?:e[-+]?\d+)?)$/i;
 
+/** The names of columns whose lists are meant to be rounded. The abbreviations count only at the end of a word. */
+const VECTOR_NAMES = [/vector|embed/i, /([Vv]ec|[Ee]mb)s?(?![a-z])|(VEC|EMB)S?(?![A-Z])/];
+
 const isString = type => ['VarChar', 'Text'].includes(type);
 
 function invalid({name, field}, expected, value) {
@@ -69,6 +72,15 @@ function requireDoubles(column, value, parsed) {
   return isExact ? parsed : changed(column, value, parseExactly(rounded), 'free of numbers that a Double rounds');
 }
 
+/** A 32-bit float may round the fraction of a number in a vector, but its whole part only if the column is named like a vector. */
+function toVector(column, value, list) {
+  const floats = list.map(each => Math.fround(each?.rawJSON));
+  const keepsWholePart = ({rawJSON}, i) => Math.abs(rawJSON) <= 2 ** 24 || (floats[i] === Number(rawJSON) && fitsDouble(rawJSON));
+  // The server rejects what is no float.
+  const isAccepted = VECTOR_NAMES.some(name => name.test(column.name)) || !floats.every(Number.isFinite) || list.every(keepsWholePart);
+  return isAccepted ? list : changed(column, value, floats.map(toDouble), 'free of large numbers that a 32-bit float rounds');
+}
+
 function toText(column, value) {
   if (typeof value === 'object' && !JSON.isRawJSON(value)) throw invalid(column, 'a string', value);
   const text = typeof value === 'string' ? value : JSON.stringify(value), limit = column.field && api.paramOf(column.field, 'max_length');
@@ -98,6 +110,7 @@ export function convert(column, value, isCsv) {
   if (type === 'JSON') return field ? JSON.stringify(parsed) : requireDoubles(column, value, parsed);
   const dimension = type === 'FloatVector' && api.dimensionOf(field), isList = Array.isArray(parsed);
   if (dimension && (isList ? parsed.length !== dimension : isCsv)) throw invalid(column, `a list of ${dimension} numbers`, value);
+  if (dimension && isList) return toVector(column, value, parsed);
   if (type === 'Array' && !isList && (isCsv || !field)) throw invalid(column, 'a complete list such as [1, 2]', value);
   if (!field || field.elementType === 'Double') return requireDoubles(column, value, parsed);
   return JSON.isRawJSON(parsed) ? value : parsed;
