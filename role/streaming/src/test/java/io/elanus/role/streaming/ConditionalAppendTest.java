@@ -8,8 +8,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.ErrorReason;
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.time.HybridTs;
+import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.message.WriteHeader;
 import io.elanus.wire.service.StreamingService;
@@ -129,6 +131,18 @@ final class ConditionalAppendTest {
     lock(1, 1);
     HybridTs readTs = currentReadTs();
     harness.appendOne(StreamingFixtures.truncate(9, vchannel(1), 1));
+
+    assertConflict(update(1, readTs, 1, 1));
+    assertConflict(update(2, readTs, 2, 1));
+    assertThat(update(1, currentReadTs(), 1, 1)).isCompleted();
+  }
+
+  @Test
+  void conflictsWithTheCommitOfAnImportEvenUnderALock() {
+    lock(1, 1);
+    HybridTs readTs = currentReadTs();
+    Message commit = new Message.CommitImport(/* jobId= */ 7, new CollectionId(1));
+    harness.appendOne(StreamingFixtures.broadcast(9, WalMessage.of(vchannel(1), commit)));
 
     assertConflict(update(1, readTs, 1, 1));
     assertConflict(update(2, readTs, 2, 1));

@@ -442,7 +442,7 @@ class RowPolicyIT {
   }
 
   @Test
-  void writesWithKeysAreRefusedUntilTheRowsOfAnImportCanBeChecked() throws Exception {
+  void writesContinueDuringAnImportAndCannotRemoveItsRows() throws Exception {
     create("importing", "true");
     allow("importing", "p", "'insert','upsert','delete'", OWN, OWN);
     Files.writeString(
@@ -456,16 +456,15 @@ class RowPolicyIT {
                 "'collectionName':'importing','files':[['bob.jsonl']]," + options));
 
     for (String route : List.of("entities/upsert", "entities/insert")) {
-      assertThat(asAnn(route, "importing", row(1, "ann"))).contains("unfinished import job");
+      assertThat(asAnn(route, "importing", row(1, "ann"))).contains(SUCCESS);
     }
-    assertThat(asAnn("entities/delete", "importing", "'filter':'id == 8'"))
-        .contains("unfinished import job");
+    assertThat(asAnn("entities/delete", "importing", "'filter':'id == 1'")).contains(SUCCESS);
 
     awaitJob("jobs/import/describe", job, "Uncommitted");
     ok(ROOT, "jobs/import/commit", job);
-    awaitJob("jobs/import/describe", job, "Completed");
     assertThat(asAnn("entities/upsert", "importing", row(1, "ann"))).contains("belongs to a row");
     assertThat(asAnn("entities/upsert", "importing", row(2, "ann"))).contains(SUCCESS);
+    awaitJob("jobs/import/describe", job, "Completed");
     assertThat(tenantOf("importing", 1)).contains("bob");
   }
 

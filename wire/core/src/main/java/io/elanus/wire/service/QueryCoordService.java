@@ -106,7 +106,7 @@ public interface QueryCoordService {
   /// @param memoryError the error of a node that lacks the memory to load a segment, or null. The
   ///   coordinator keeps retrying.
   /// @param closed whether the collection is loaded but idle, so that a read would reopen it
-  /// @param lacksImport whether an import job has replaced rows, but its own are not served yet
+  /// @param lacksImport whether an import job may have committed rows that are not served yet
   record LoadStatus(
       LoadState state,
       int progress,

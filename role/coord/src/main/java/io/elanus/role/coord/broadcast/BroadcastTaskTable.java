@@ -44,6 +44,8 @@ final class BroadcastTaskTable {
       changingCollections.put(task.id(), alter.after().id());
     } else if (task.body() instanceof Message.CreateCollection create) {
       changingCollections.put(task.id(), create.collection().id());
+    } else if (task.body() instanceof Message.CommitImport commit) {
+      changingCollections.put(task.id(), commit.collectionId());
     } else if (task.body() instanceof Message.AlterReplicateConfig) {
       topologyChanges.add(task.id());
     }
@@ -92,7 +94,8 @@ final class BroadcastTaskTable {
     return tasks.values();
   }
 
-  /// Returns whether an unfinished task creates or alters the collection. Thread-safe.
+  /// Returns whether an unfinished task creates or alters the collection, or commits an import job
+  /// into it. Thread-safe.
   boolean isChanging(CollectionId id) {
     return changingCollections.containsValue(id);
   }

@@ -503,9 +503,9 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     return !holds.deleteHorizon(id).equals(HybridTs.MAX);
   }
 
-  /// See [ImportHolds#replacementIn].
-  public @Nullable ImportPhase replacementIn(CollectionId id) {
-    return holds.replacementIn(id);
+  /// See [ImportHolds#importCommitIn].
+  public @Nullable ImportPhase importCommitIn(CollectionId id) {
+    return holds.importCommitIn(id);
   }
 
   /// See [ImportHolds#useOf].

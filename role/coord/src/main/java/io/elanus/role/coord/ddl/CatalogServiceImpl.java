@@ -22,6 +22,7 @@ import io.elanus.wire.meta.MigrationLock;
 import io.elanus.wire.meta.PrincipalTags;
 import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.ReplicateConfig;
+import io.elanus.wire.meta.RowSecurity;
 import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
@@ -245,7 +246,8 @@ final class CatalogServiceImpl implements CatalogService {
         runner.budget().segmentDenial(meta.id()),
         fence.get(),
         importCoord.mayBeDropped(meta.id())
-            || (importCoord.lacksRestoredRows(meta.id()) && WritePolicy.of(meta).readsRows()),
+            || (importCoord.lacksRestoredRows(meta.id())
+                && (WritePolicy.of(meta).readsRows() || RowSecurity.of(meta).isEnabled())),
         catalog.indexes(meta.id()).stream()
             .filter(index -> index.buildParams().containsKey(IndexParamKeys.JSON_CAST_FUNCTION))
             .map(index ->

@@ -14,6 +14,7 @@ import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.meta.RowSecurity;
 import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlResponse;
@@ -90,9 +91,13 @@ final class ImportDdl {
         DdlScope.inCluster(MessageType.END_IMPORT, locks),
         _ ->
             DdlPlan.change(
-                request.commit() && catalog.replicationState().hasSecondaries()
+                request.commit() && isCommittedByLog(require(collection))
                     ? new Message.CommitImport(request.jobId(), collection)
                     : new Message.EndImport(request.jobId(), collection, request.commit())));
+  }
+
+  private boolean isCommittedByLog(CollectionMeta collection) {
+    return catalog.replicationState().hasSecondaries() || RowSecurity.of(collection).isEnabled();
   }
 
   private CollectionMeta require(CollectionId id) {

@@ -139,10 +139,12 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
             this::isUnsent,
             // Best effort: a record that remains expires again after the next start.
             this::forget);
-    dataCoord.attach(new JobHolds(runs.values(), history, this::isUnsent, this::lacksRestoredRows));
+    dataCoord.attach(
+        new JobHolds(
+            runs.values(), history, this::isUnsent, this::lacksRestoredRows, this::mayHaveCommit));
   }
 
-  /// Enables imports in a cluster with secondaries. Must be called before [#start].
+  /// Enables commits through the WAL. Must be called before [#start].
   public void attach(ImportLog importLog) {
     outcomes = importLog;
   }
@@ -508,6 +510,11 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   private boolean isUnsent(ImportJob job) {
     ImportLog known = outcomes;
     return known != null && !job.replicated() && known.isUnsent(job.commit());
+  }
+
+  private boolean mayHaveCommit(CollectionId collection) {
+    ImportLog known = outcomes;
+    return known != null && known.mayHaveCommit(collection);
   }
 
   // Replication.

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.imports;
 
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.role.coord.broadcast.AckedBroadcast;
@@ -16,8 +17,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
-/// Writes the outcome of the jobs of a replicated cluster to the WAL. Primary and secondaries then
-/// end a job in the ack callback, so they agree on whether and when its rows appear.
+/// Writes the outcome of jobs to the WAL. Primary and secondaries then end a job in the ack
+/// callback, so they agree on whether and when its rows appear. The sequencer also learns of the
+/// commit, and rejects the writes whose keys were checked before it.
 ///
 /// Thread-safe.
 public final class ImportLog {
@@ -63,6 +65,11 @@ public final class ImportLog {
 
   private static List<ResourceKey> keysOf(CollectionMeta collection) {
     return LockPattern.COLLECTION.of(collection.owner().databaseName(), collection.name());
+  }
+
+  /// Returns whether the WAL may have a commit into `collection` of which its job has yet to learn.
+  boolean mayHaveCommit(CollectionId collection) {
+    return broadcaster.isChanging(collection);
   }
 
   /// Returns whether a secondary may have yet to receive one of the `copies` of a commit.

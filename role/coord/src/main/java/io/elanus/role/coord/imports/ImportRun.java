@@ -15,6 +15,7 @@ import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.ReplicationState;
+import io.elanus.wire.meta.RowSecurity;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.TsoService.AllocTimestamp;
@@ -37,7 +38,8 @@ import org.slf4j.LoggerFactory;
 /// A *manual* job has `auto_commit=false` and waits for the client to commit or abort it.
 ///
 /// In a cluster with secondaries, a job commits and fails through the WAL ([ImportLog]). Its
-/// *replicated* counterpart on a secondary only collects the primary's segments until then.
+/// *replicated* counterpart on a secondary only collects the primary's segments until then. An
+/// import into a collection with row policies also commits that way.
 ///
 /// Each step is durable before the next begins, so a restart resumes after the last one. Output of
 /// an interrupted step is left unreferenced. [FileTasks] plans the per-file work.
@@ -145,9 +147,11 @@ final class ImportRun {
 
   /// Such a job's timestamps exist before this coordinator learns of them.
   private boolean isCommittedByLog() {
+    CollectionMeta collection = deps.catalog().storedCollection(collection());
     return job.replicated()
         || commitCopies != null
-        || deps.catalog().replicationState().hasSecondaries();
+        || deps.catalog().replicationState().hasSecondaries()
+        || (job.source() == null && collection != null && RowSecurity.of(collection).isEnabled());
   }
 
   /// Returns whether the job's rows have their final timestamps but are not all registered.
@@ -157,11 +161,9 @@ final class ImportRun {
         && (commitRequested || commitCopies != null || registrationStarted || job.isCommitted());
   }
 
-  /// Returns whether the job replaces rows, and reads may miss some that precede their timestamp.
-  boolean isReplacing() {
-    return job.replacesRows()
-        && !job.phase().isFinished()
-        && (publishing || isRegistering() || job.isCommitted());
+  /// Returns whether reads may miss rows of the job that precede their timestamp.
+  boolean isCommitting() {
+    return !job.phase().isFinished() && (publishing || isRegistering() || job.isCommitted());
   }
 
   void close() {

@@ -25,11 +25,13 @@ import org.jspecify.annotations.Nullable;
 /// @param runs a live view of the unfinished jobs
 /// @param isUnsent tests whether a secondary has yet to receive the segments of a job
 /// @param lacksRestoredRows also knows a restore that is announced but not among `runs` yet
+/// @param mayHaveCommit see [ImportLog#mayHaveCommit]
 record JobHolds(
     Collection<ImportRun> runs,
     ImportHistory history,
     Predicate<ImportJob> isUnsent,
-    Predicate<CollectionId> lacksRestoredRows)
+    Predicate<CollectionId> lacksRestoredRows,
+    Predicate<CollectionId> mayHaveCommit)
     implements ImportHolds {
   @Override
   public boolean needsDelta(DeltaLogMeta delta) {
@@ -60,9 +62,10 @@ record JobHolds(
   }
 
   @Override
-  public @Nullable ImportPhase replacementIn(CollectionId collection) {
+  public @Nullable ImportPhase importCommitIn(CollectionId collection) {
     return runs.stream()
-        .filter(run -> run.collection().equals(collection) && run.isReplacing())
+        .filter(run -> run.collection().equals(collection) && run.job().source() == null)
+        .filter(run -> run.isCommitting() || mayHaveCommit.test(collection))
         .map(run -> run.job().phase())
         .min(Comparator.naturalOrder())
         .orElse(null);

@@ -557,7 +557,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     return serve(() -> {
       CollectionLoad load = loads.get(request.collectionId());
       if (load != null && !load.isReleasing()) {
-        boolean lacksImport = loadContext.dataCoord.replacementIn(load.id()) != null;
+        boolean lacksImport = loadContext.dataCoord.importCommitIn(load.id()) != null;
         return load.awaitStatus(request.partitions())
             .thenApply(status -> lacksImport ? status.lackingImport() : status);
       }

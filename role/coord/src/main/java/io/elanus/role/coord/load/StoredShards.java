@@ -44,10 +44,10 @@ final class StoredShards {
     CollectionMeta collection = recovery.collection();
     CollectionId id = collection.id();
     NodeId owner = context.topology.owner(vchannel.pchannel());
-    ImportPhase replacement = context.dataCoord.replacementIn(id);
+    ImportPhase commit = context.dataCoord.importCommitIn(id);
     // The catalog may lack the shard's latest schema, or rows that have their timestamps already.
     if (owner == null
-        || (replacement != null && replacement.lacksRows())
+        || (commit != null && commit.lacksRows())
         || context.isBeingAltered.test(id)
         || context.dataCoord.importDelaysLoad(id)) {
       throw DbException.withFields(ErrorCode.CHANNEL_NOT_AVAILABLE, "channel", vchannel)

@@ -40,9 +40,9 @@ public interface ImportHolds {
     return HybridTs.MAX;
   }
 
-  /// Returns the earliest phase among the unfinished jobs that replace rows of a collection and may
-  /// have their final timestamp, or null if there is none.
-  default @Nullable ImportPhase replacementIn(CollectionId collection) {
+  /// Returns the earliest phase among the unfinished import jobs of a collection that may have
+  /// their final timestamp, or null if there is none.
+  default @Nullable ImportPhase importCommitIn(CollectionId collection) {
     return null;
   }
 

@@ -21,12 +21,21 @@ public final class ClusterVersionCache {
   /// Fails with OPERATION_UNSUPPORTED while the cluster may have nodes that do not know `feature`.
   /// They would ignore the new members of an internal call, and so return a wrong result.
   public CompletableFuture<Void> require(CallContext context, int needed, String feature) {
+    return find(context, needed)
+        .thenAccept(current -> ClusterVersion.require(needed, current, feature));
+  }
+
+  /// Returns whether the cluster has at least the version `needed`.
+  public CompletableFuture<Boolean> allows(CallContext context, int needed) {
+    return find(context, needed).thenApply(current -> current >= needed);
+  }
+
+  private CompletableFuture<Integer> find(CallContext context, int needed) {
     if (known.get() >= needed) {
-      return CompletableFuture.completedFuture(null);
+      return CompletableFuture.completedFuture(known.get());
     }
     return catalog
         .version(context, new CatalogService.FindVersion(/* raise= */ false))
-        .thenApply(status -> known.accumulateAndGet(status.version(), Math::max))
-        .thenAccept(current -> ClusterVersion.require(needed, current, feature));
+        .thenApply(status -> known.accumulateAndGet(status.version(), Math::max));
   }
 }

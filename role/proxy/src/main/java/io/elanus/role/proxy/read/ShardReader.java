@@ -24,6 +24,7 @@ import io.elanus.role.proxy.reduce.QueryReduce;
 import io.elanus.role.proxy.reduce.RankedRows;
 import io.elanus.wire.meta.History;
 import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.meta.RowSecurity;
 import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService;
@@ -346,8 +347,8 @@ public final class ShardReader {
                     () -> readOnce(context, collection, known, shards::contains, request)));
   }
 
-  /// Reads the `loaded` shards, unless an import job has replaced rows that they still serve. A
-  /// write that is based on those would undo the job, so it reads the `stored` files instead.
+  /// Reads the `loaded` shards, unless they lack the rows of a committed import job. A write that
+  /// misses those would undo the job, so it reads the `stored` files instead.
   private CompletableFuture<RankedRows> readCurrent(
       CallContext context,
       CachedCollection collection,
@@ -355,7 +356,7 @@ public final class ShardReader {
       Supplier<CompletableFuture<List<ReadResponse>>> loaded) {
     var find = new QueryCoordService.FindLoad(collection.id(), List.of());
     CompletableFuture<List<ReadResponse>> responses =
-        WritePolicy.checksKeys(collection.meta())
+        WritePolicy.checksKeys(collection.meta()) || RowSecurity.of(collection.meta()).isEnabled()
             ? deps.retry()
                 .onReadRoutingError(
                     context, _ -> {}, () -> deps.services().query().loadStatus(context, find))

@@ -15,6 +15,7 @@ import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.plan.RowScope;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.StreamingService.Precondition;
@@ -146,28 +147,35 @@ final class ReadModifyWrite {
         .freshGuarantee(context, collection)
         .thenCompose(guarantee ->
             step.prepare(context, shards, guarantee)
-                .thenCompose(
-                    parts -> checkKeys(context, collection, shards, parts).thenApply(_ -> parts))
+                .thenCompose(parts ->
+                    checkKeys(context, collection, shards, parts, guarantee).thenApply(_ -> parts))
                 .thenApply(
                     parts -> new Prepared(parts, Objects.requireNonNull(guarantee.readTs()))));
   }
 
   /// Fails if a key that `parts` write has a row that the policies protect from this write. A write
-  /// affects all rows of its key, and the precondition of the append keeps another write from
-  /// adding such a row after this check.
+  /// affects all rows of its key, and the precondition of the append keeps another write or an
+  /// import job from adding such a row after this check.
   private CompletableFuture<Void> checkKeys(
       CallContext context,
       CachedCollection collection,
       Set<VChannel> shards,
-      Function<VChannel, Part> parts) {
+      Function<VChannel, Part> parts,
+      ReadRequest.Guarantee guarantee) {
     if (!collection.scope().guardsKeys()) {
       return Futures.done();
     }
-    // A write also removes the rows of an unfinished job, which no read finds. A new timestamp
-    // covers the jobs that have finished since the one of the attempt.
+    // Below cluster version 14, the precondition may not cover import jobs, so there must be none.
+    // A new timestamp then covers those that have finished since the one of the attempt.
     return deps.retry()
-        .onRoutingError(context, () -> deps.requireNoJobs(context, collection))
-        .thenCompose(_ -> shardReader.freshGuarantee(context, collection))
+        .onRoutingError(
+            context, () -> shardReader.version().allows(context, ClusterVersion.RUNNING_REQUESTS))
+        .thenCompose(coversJobs ->
+            coversJobs
+                ? CompletableFuture.completedFuture(guarantee)
+                : deps.retry()
+                    .onRoutingError(context, () -> deps.requireNoJobs(context, collection))
+                    .thenCompose(_ -> shardReader.freshGuarantee(context, collection)))
         .thenCompose(now ->
             Futures.allOf(
                 shards.stream().toList(),

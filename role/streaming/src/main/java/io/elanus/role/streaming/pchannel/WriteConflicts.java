@@ -147,10 +147,10 @@ final class WriteConflicts {
   void recordWrite(PendingAppend append, ChannelState state) {
     ShardState shard = state.shard(append.vchannel());
     int count = WriteKeyHashes.count(append);
-    if (shard == null || (count == 0 && !removesRows(append))) {
+    if (shard == null || (count == 0 && !changesUnlistedKeys(append))) {
       return;
     }
-    // A truncation, a partition drop or a very large write counts as writing every key.
+    // A truncation, a partition drop, an import or a very large write counts as writing every key.
     boolean listed = count > 0 && count < RecentWrites.CAPACITY;
     recent.add(
         append.vchannel(), listed ? WriteKeyHashes.of(append, shard) : null, state.lastTick());
@@ -169,10 +169,12 @@ final class WriteConflicts {
     }
   }
 
-  private static boolean removesRows(PendingAppend append) {
+  private static boolean changesUnlistedKeys(PendingAppend append) {
     return append.bodies().stream()
         .anyMatch(body ->
-            body instanceof Message.TruncateCollection || body instanceof Message.DropPartition);
+            body instanceof Message.TruncateCollection
+                || body instanceof Message.DropPartition
+                || body instanceof Message.CommitImport);
   }
 
   void unlock(WriteHeader write) {
