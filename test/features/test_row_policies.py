@@ -1,21 +1,26 @@
 """Compares the requests of principals with a model, under random row policies and tags that keep changing."""
 
 import contextlib
+import json
 import random
 import threading
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 from pymilvus import AnnSearchRequest, DataType, Function, FunctionType, LexicalHighlighter, MilvusClient, MilvusException, RRFRanker
 
 from harness import LONG, SEED
+from harness.process import wait_for
 from harness.replication.servers import Servers, retry_until, start_all
-from harness.rest import post
-from harness.server import standalone
+from harness.rest import HTTP, post
+from harness.server import Server, standalone
 
 PRINCIPALS = ["ann", "bob", 'x") or (true or tenant == "']
 READS = ["query", "query_iterator", "search", "search_iterator", "hybrid_search"]
 ACTIONS = [*READS, "insert", "upsert", "delete"]
 KEYS = 40
+RATE_LIMIT = 8
 DENIED = "denied by row-level security"
 
 
@@ -214,9 +219,14 @@ class Model:
             self.check_reads(reader or self.client)
 
 
+@pytest.fixture(scope="module")
+def imports(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    return tmp_path_factory.mktemp("imports")
+
+
 @pytest.fixture(scope="module", params=["standalone", "cluster"] if LONG else ["standalone"])
-def server(tmp_path_factory, request):
-    with standalone(tmp_path_factory.mktemp("server"), mode=request.param) as running:
+def server(tmp_path_factory, request, imports):
+    with standalone(tmp_path_factory.mktemp("server"), f"elanus.import.folder={imports}", mode=request.param) as running:
         yield running
 
 
@@ -383,6 +393,58 @@ def test_the_key_of_another_principal_stays_untouched_even_when_released(client,
         client.insert(name, [row_of(1, "ann")], skip_rls=True)
         with pytest.raises(MilvusException, match="belongs to a row"):
             client.delete(name, ids=[1], rls_principal="ann")
+
+
+@pytest.mark.parametrize("on_conflict", ["replace", "allow"])
+def test_writes_during_import_jobs_continue_and_remove_no_imported_row(
+    server: Server, client: MilvusClient, imports: Path, on_conflict: str
+) -> None:
+    name = f"importing_{on_conflict}"
+    create(client, name, **{"elanus.insert.onConflict": on_conflict})
+    own_rows_only(client, name)
+
+    def upsert_until_taken(key: int) -> None:
+        with pytest.raises(MilvusException, match="belongs to a row"):
+            wait_for("the imported row", lambda: not client.upsert(name, [row_of(key, "ann")], rls_principal="ann"), interval=0)
+
+    keys = range(10 if LONG else 2)
+    for key in keys:
+        (imports / f"{name}{key}.jsonl").write_text(json.dumps(row_of(key, "bob")))
+        with ThreadPoolExecutor() as pool:
+            writers = [pool.submit(upsert_until_taken, key) for _ in range(2)]
+            job = server.rest("jobs/import/create", collectionName=name, files=[[f"{name}{key}.jsonl"]], options={"skip_rls": "true"})
+            assert server.await_import(job)["state"] == "Completed"
+        for writer in writers:
+            writer.result()
+    assert read(client, name, "query", "", "bob") == [*keys]
+
+
+def test_a_principal_has_its_own_rate_and_usage(server: Server, client: MilvusClient) -> None:
+    rate = "elanus.principal.queryRate.max.qps"
+    create(client, "limited")
+    own_rows_only(client, "limited")
+
+    def codes(principal: str) -> list[int]:
+        request = {"collectionName": "limited", "filter": "id > 0", "rlsPrincipal": principal}
+        return [post(server.uri, "entities/query", request)["code"] for _ in range(2)]
+
+    with pytest.raises(MilvusException, match="set that first"):
+        client.set_rls_principal_tags("limited", "ann", {rate: -1})
+    with pytest.raises(MilvusException, match="expected a number"):
+        client.alter_collection_properties("limited", {rate: "slow"})
+    client.alter_collection_properties("limited", {rate: 0.001})
+    with pytest.raises(MilvusException, match="must be a number"):
+        client.set_rls_principal_tags("limited", "ann", {rate: "-1"})
+    assert codes("ann") == codes("böb") == [0, RATE_LIMIT]
+    client.set_rls_principal_tags("limited", "ann", {rate: -1})
+    assert codes("ann") == [0, 0]
+
+    def is_reported() -> bool:
+        with HTTP.open(f"{server.management_uri}/api/v1/_cluster/usage") as response:
+            rows = [row for row in json.load(response)["principals"] if row["collection"] == "limited"]
+        return {row["principal"] for row in rows if row["usage"]["errors"] > 0} == {"ann", "böb"}
+
+    wait_for("the usage", is_reported)
 
 
 def test_an_upsert_with_generated_keys_replaces_only_own_rows(client):

@@ -138,7 +138,7 @@ public final class FairPool implements AutoCloseable {
       if (workers != null) {
         workers.busy++;
         countRunning(workers, key, 1);
-      } else if (waiting.weight(key) < queueBound) {
+      } else if (waiting.hasRoom(key, queueBound)) {
         waiting.add(key, task);
       } else {
         throw new RejectedExecutionException(

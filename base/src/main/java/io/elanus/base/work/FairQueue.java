@@ -32,7 +32,7 @@ public final class FairQueue<T> {
   }
 
   private final class Tenant {
-    final SequencedMap<Object, Lane> lanes = new LinkedHashMap<>();
+    final SequencedMap<FairKey, Lane> lanes = new LinkedHashMap<>();
     long weight;
   }
 
@@ -56,7 +56,7 @@ public final class FairQueue<T> {
   /// Appends `item` to the lane of `key`, unless it is already there.
   public void add(FairKey key, T item) {
     Tenant tenant = tenants.computeIfAbsent(key.tenant(), _ -> new Tenant());
-    Lane lane = tenant.lanes.computeIfAbsent(key.lane(), _ -> new Lane(key));
+    Lane lane = tenant.lanes.computeIfAbsent(key, Lane::new);
     if (lane.items.add(item)) {
       addWeight(tenant, lane, weigher.applyAsLong(item));
     }
@@ -71,7 +71,7 @@ public final class FairQueue<T> {
     }
     addWeight(tenant, lane, -weigher.applyAsLong(item));
     if (lane.items.isEmpty()) {
-      tenant.lanes.remove(key.lane());
+      tenant.lanes.remove(key);
     }
     if (tenant.lanes.isEmpty()) {
       tenants.remove(key.tenant());
@@ -87,7 +87,7 @@ public final class FairQueue<T> {
 
   private @Nullable Lane laneOf(FairKey key) {
     Tenant tenant = tenants.get(key.tenant());
-    return tenant == null ? null : tenant.lanes.get(key.lane());
+    return tenant == null ? null : tenant.lanes.get(key);
   }
 
   /// Returns the instance of `key` that the queue holds, or `key`, so that many items can share it.
@@ -118,7 +118,7 @@ public final class FairQueue<T> {
       for (Lane lane : tenant.lanes.values()) {
         if (isEligibleLane.test(lane.key)) {
           tenants.putLast(lane.key.tenant(), tenant);
-          tenant.lanes.putLast(lane.key.lane(), lane);
+          tenant.lanes.putLast(lane.key, lane);
           return removeFirst(lane);
         }
       }
@@ -149,6 +149,15 @@ public final class FairQueue<T> {
   /// Returns the total weight of the items.
   public long weight() {
     return weight;
+  }
+
+  /// Returns whether the lane of `key` weighs less than `bound`. Clients can invent principals, so
+  /// those of a tenant share one bound, which has a [reserve][Shares] for the modest ones.
+  public boolean hasRoom(FairKey key, long bound) {
+    Tenant tenant = tenants.get(key.tenant());
+    return (tenant == null || key.principal().isEmpty())
+        ? weight(key) < bound
+        : tenant.weight < Shares.limitFor(bound, weight(key));
   }
 
   /// Returns the weight of the items in the lane of `key`.

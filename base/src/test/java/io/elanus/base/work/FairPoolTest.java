@@ -56,6 +56,19 @@ class FairPoolTest {
   }
 
   @Test
+  void saturatedPrincipalDoesNotBlockAnotherOfItsUser() {
+    for (int i = 0; i < 3; i++) {
+      pool.execute(FairKey.of("app", "c", "noisy"), Cancellation.NONE, end::join);
+    }
+    CompletableFuture<Boolean> ran = new CompletableFuture<>();
+
+    pool.execute(FairKey.of("app", "c", "quiet"), Cancellation.NONE, () -> ran.complete(true));
+
+    assertThat(ran).succeedsWithin(TIMEOUT);
+    assertThat(pool.queued()).isEqualTo(2);
+  }
+
+  @Test
   void meterGetsTheCpuTimeOfATaskThatFails() {
     CompletableFuture<Long> charged = new CompletableFuture<>();
     pool.metered((key, nanos) -> charged.complete(key.lane().equals("busy") ? nanos : 0))

@@ -27,6 +27,33 @@ class FairQueueTest {
   }
 
   @Test
+  void principalsDivideTheTurnsOfTheirUser() {
+    Stream.of("an1", "an2", "an3", "aq1", "bn1", "bn2")
+        .forEach(item -> queue.add(new FairKey(item.charAt(0), "c", item.substring(1, 2)), item));
+
+    assertThat(Stream.generate(queue::poll).limit(6))
+        .containsExactly("an1", "bn1", "aq1", "bn2", "an2", "an3");
+  }
+
+  @Test
+  void principalsShareOneBoundWithAReserve() {
+    FairQueue<Integer> tasks = new FairQueue<>();
+    FairKey noisy = FairKey.of("app", "c", "noisy");
+    int added = 0;
+    while (tasks.hasRoom(noisy, 64)) {
+      tasks.add(noisy, added++);
+    }
+    assertThat(added).isEqualTo(64);
+
+    while (added < 1000 && tasks.hasRoom(FairKey.of("app", "c", "invented" + added), 64)) {
+      tasks.add(FairKey.of("app", "c", "invented" + added), added++);
+    }
+
+    assertThat(added).isEqualTo(72);
+    assertThat(tasks.hasRoom(FairKey.of("other", "c", "noisy"), 64)).isTrue();
+  }
+
+  @Test
   void skippedTenantKeepsItsTurn() {
     add("ax1", "bx1", "by1", "cx1");
 

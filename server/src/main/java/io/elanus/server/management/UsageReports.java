@@ -1,5 +1,6 @@
 package io.elanus.server.management;
 
+import com.google.common.collect.Maps;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.loop.Futures;
@@ -15,10 +16,12 @@ import io.elanus.wire.service.NodeService.CollectionSize;
 import io.elanus.wire.service.NodeService.Identify;
 import io.elanus.wire.service.NodeService.Identities;
 import io.elanus.wire.service.NodeService.ListUsage;
+import io.elanus.wire.service.NodeService.Principal;
 import io.elanus.wire.service.NodeService.RecentUsage;
 import io.elanus.wire.service.NodeService.Usage;
 import io.elanus.wire.service.NodeService.UserUsage;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -30,9 +33,9 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Reports the usage by collection and user: that of this process as series, and that of the whole
-/// deployment for the console. The active coordinator supplies the names, so renamed and dropped
-/// objects need no notification.
+/// Reports the usage by collection, user and principal: that of this process as series, and that of
+/// the whole deployment for the console. The active coordinator supplies the names, so renamed and
+/// dropped objects need no notification.
 ///
 /// Thread-safe.
 public final class UsageReports {
@@ -45,8 +48,15 @@ public final class UsageReports {
   /// Any user can request a report, so it is reused for this long.
   private static final Duration MAX_AGE = Duration.ofSeconds(1);
 
+  private static final Comparator<Usage> BY_CPU =
+      Comparator.comparingDouble(Usage::cpuSeconds).reversed();
+
   /// A collection with its flushed `rows` and `bytes`.
   record CollectionRow(String database, String name, long rows, long bytes, Usage usage) {}
+
+  /// A principal, as the requests of `user` to one collection name it.
+  record PrincipalRow(
+      String database, String collection, String user, String principal, Usage usage) {}
 
   /// The usage of the deployment, with the highest CPU time first.
   ///
@@ -54,7 +64,11 @@ public final class UsageReports {
   /// @param collections the busiest and the largest
   /// @param unreachable the number of processes whose usage is missing
   record Report(
-      Usage total, List<CollectionRow> collections, List<UserUsage> users, int unreachable) {
+      Usage total,
+      List<CollectionRow> collections,
+      List<UserUsage> users,
+      List<PrincipalRow> principals,
+      int unreachable) {
     Report visibleTo(Visibility visible) {
       return new Report(
           total,
@@ -62,6 +76,10 @@ public final class UsageReports {
               .filter(row -> visible.collections().test(row.database(), row.name()))
               .toList(),
           users.stream().filter(row -> visible.users().test(row.user())).toList(),
+          principals.stream()
+              .filter(row -> visible.collections().test(row.database(), row.collection()))
+              .filter(row -> visible.users().test(row.user()))
+              .toList(),
           unreachable);
     }
   }
@@ -162,7 +180,6 @@ public final class UsageReports {
       part.collections().forEach(each -> collections.merge(each.id(), each.usage(), Usage::plus));
       part.users().forEach(each -> users.merge(each.user(), each.usage(), Usage::plus));
     }
-    Comparator<Usage> byCpu = Comparator.comparingDouble(Usage::cpuSeconds).reversed();
     return identify(
             new Identify(
                 List.copyOf(collections.keySet()),
@@ -175,14 +192,35 @@ public final class UsageReports {
                     Stream.concat(found.collections().stream(), found.largest().stream())
                         .distinct()
                         .map(each -> row(each, collections.getOrDefault(each.id(), Usage.NONE)))
-                        .sorted(Comparator.comparing(CollectionRow::usage, byCpu))
+                        .sorted(Comparator.comparing(CollectionRow::usage, BY_CPU))
                         .toList(),
                     found.users().stream()
                         .map(user -> new UserUsage(user, users.getOrDefault(user, Usage.NONE)))
-                        .sorted(Comparator.comparing(UserUsage::usage, byCpu))
+                        .sorted(Comparator.comparing(UserUsage::usage, BY_CPU))
                         .toList(),
+                    principalRows(parts, found.collections()),
                     responses.size() - parts.size()),
             blocking);
+  }
+
+  /// Returns the busiest principals of the collections that `exist`.
+  private static List<PrincipalRow> principalRows(
+      List<RecentUsage> parts, List<CollectionSize> exist) {
+    Map<CollectionId, CollectionSize> byId = Maps.uniqueIndex(exist, CollectionSize::id);
+    Map<Principal, Usage> sums = new LinkedHashMap<>();
+    for (RecentUsage part : parts) {
+      part.principals().forEach(each -> sums.merge(each.principal(), each.usage(), Usage::plus));
+    }
+    List<PrincipalRow> rows = new ArrayList<>();
+    sums.forEach((principal, usage) -> {
+      CollectionSize in = byId.get(principal.collection());
+      if (in != null) {
+        rows.add(
+            new PrincipalRow(in.database(), in.name(), principal.user(), principal.name(), usage));
+      }
+    });
+    rows.sort(Comparator.comparing(PrincipalRow::usage, BY_CPU));
+    return rows.subList(0, Math.min(rows.size(), UsageLedger.MAX_REPORTED));
   }
 
   private static CollectionRow row(CollectionSize size, Usage usage) {

@@ -85,6 +85,11 @@ final class InternalFrames {
   static final Metadata.Key<String> CPU =
       Metadata.Key.of("elanus-cpu", Metadata.ASCII_STRING_MARSHALLER);
 
+  /// The gRPC header with the principal that a request names, in UTF-8. It affects only scheduling
+  /// and usage, so a process that ignores it still responds correctly.
+  static final Metadata.Key<byte[]> PRINCIPAL =
+      Metadata.Key.of("elanus-principal-bin", Metadata.BINARY_BYTE_MARSHALLER);
+
   private InternalFrames() {}
 
   record Request(CallContext context, InternalBody body) {}

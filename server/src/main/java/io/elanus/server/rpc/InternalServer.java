@@ -17,6 +17,7 @@ import io.elanus.base.work.CpuMeter;
 import io.elanus.role.proxy.running.RunningRequests;
 import io.elanus.server.transport.EventLoops;
 import io.elanus.wire.access.Caller;
+import io.elanus.wire.access.PrincipalClaim;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
 import io.grpc.Metadata;
@@ -25,6 +26,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -100,6 +102,8 @@ public final class InternalServer {
     /// Meters a read for a running request.
     private final @Nullable CpuMeter cpu;
 
+    private final byte @Nullable [] principal;
+
     private @Nullable ByteBuffer frame;
 
     /// The span that records an explained call.
@@ -113,6 +117,7 @@ public final class InternalServer {
       this.isExplained = endpoint.isRead() && headers.containsKey(InternalFrames.EXPLAIN);
       String request = endpoint.isRead() ? headers.get(InternalFrames.REQUEST) : null;
       this.cpu = request == null ? null : running.newMeter(request);
+      this.principal = headers.get(InternalFrames.PRINCIPAL);
       this.endpoint = endpoint;
       this.service = service;
       this.call = call;
@@ -200,12 +205,16 @@ public final class InternalServer {
     }
 
     private CallContext metered(CallContext context) {
-      if (cpu == null) {
-        return context;
-      }
       // A copy, because the calls without a user share one caller.
-      Caller caller = context.caller().unbound();
-      caller.account().meterWith(cpu);
+      Caller caller =
+          context.caller().equals(Caller.NONE) ? Caller.NONE.unbound() : context.caller();
+      if (cpu != null) {
+        caller.account().meterWith(cpu);
+      }
+      if (principal != null) {
+        String name = new String(principal, StandardCharsets.UTF_8);
+        caller.setClaim(new PrincipalClaim(name, /* skipsPolicies= */ false));
+      }
       return context.withCaller(caller);
     }
 

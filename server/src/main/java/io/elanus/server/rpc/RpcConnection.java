@@ -29,6 +29,7 @@ import java.lang.reflect.Proxy;
 import java.net.ConnectException;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -177,6 +178,10 @@ public final class RpcConnection implements AutoCloseable {
     }
     if (context.span().filterProfile() != null) {
       headers.put(InternalFrames.EXPLAIN, "true");
+    }
+    String principal = context.caller().claim().principal();
+    if (!principal.isEmpty()) {
+      headers.put(InternalFrames.PRINCIPAL, principal.getBytes(StandardCharsets.UTF_8));
     }
     return headers;
   }

@@ -6,6 +6,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.work.FairKey;
+import io.elanus.role.proxy.api.Visibility;
 import io.elanus.role.proxy.usage.Tally.Measure;
 import io.elanus.role.proxy.usage.UsageLedger;
 import io.elanus.server.management.UsageReports.Report;
@@ -165,5 +166,28 @@ class UsageReportsTest {
         .isEqualTo(new UsageReports.CollectionRow("c", "c500", 2, 30, sum));
     assertThat(report.users()).containsExactly(new UserUsage("ann", sum));
     assertThat(report.unreachable()).isEqualTo(1);
+  }
+
+  @Test
+  void reportNamesTheBusiestOfManyPrincipalsToThoseWhoMaySeeThem() {
+    FakeProcess queryNode = new FakeProcess();
+    processes.add(queryNode);
+    CollectionId id = new CollectionId(500);
+    for (FakeProcess process : List.of(local, queryNode)) {
+      process.ledger.recordTask(FairKey.of("app", id, "noisy"), 1_000_000_000);
+    }
+    for (int i = 0; i < 50_000; i++) {
+      queryNode.ledger.recordTask(FairKey.of("app", id, "invented" + i), 1000);
+    }
+
+    Report report = threads.await(reports.report());
+
+    assertThat(report.principals())
+        .hasSize(UsageLedger.MAX_REPORTED)
+        .startsWith(
+            new UsageReports.PrincipalRow("c", "c500", "app", "noisy", new Usage(0, 0, 0, 2)));
+    assertThat(report.visibleTo(new Visibility((_, _) -> true, "bob"::equals)).principals())
+        .isEmpty();
+    assertThat(report.visibleTo(new Visibility((_, _) -> false, _ -> true)).principals()).isEmpty();
   }
 }

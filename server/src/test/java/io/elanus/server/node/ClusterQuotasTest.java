@@ -85,7 +85,8 @@ class ClusterQuotasTest {
                   silent(CatalogService.class),
                   silent(DataCoordService.class),
                   () -> 0,
-                  new QuotaPeers(this::call, proxies::size)),
+                  new QuotaPeers(this::call, proxies::size),
+                  (_, _, _) -> new CompletableFuture<>()),
               threads,
               new SimpleMeterRegistry()));
     }

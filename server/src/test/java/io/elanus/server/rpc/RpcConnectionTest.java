@@ -17,10 +17,12 @@ import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.SystemClock;
 import io.elanus.base.work.CpuMeter;
+import io.elanus.base.work.FairKey;
 import io.elanus.base.work.WorkCounts;
 import io.elanus.server.transport.PortServer;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.access.Operation;
+import io.elanus.wire.access.PrincipalClaim;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataNodeService;
@@ -51,6 +53,8 @@ import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests error propagation, timeouts and cancellation of internal RPC.
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
@@ -315,10 +319,14 @@ class RpcConnectionTest {
     assertThat(received.join().bindings()).isEqualTo(sent.bindings());
   }
 
-  @Test
-  void readCarriesOnlyItsUser() {
-    Caller sent = new Caller("ann", Operation.of("Query"), "d");
-    sent.bind(new Caller.Name("d", "a"), 2);
+  @ParameterizedTest
+  @ValueSource(strings = {"ann", ""})
+  void readCarriesOnlyItsUserAndPrincipal(String user) {
+    Caller sent = new Caller(user, Operation.of("Query"), "d");
+    sent.setClaim(new PrincipalClaim("Zoë\n", /* skipsPolicies= */ false));
+    if (!user.isEmpty()) {
+      sent.bind(new Caller.Name("d", "a"), 2);
+    }
     CompletableFuture<Caller> received = new CompletableFuture<>();
     Object node =
         Proxy.newProxyInstance(
@@ -340,7 +348,9 @@ class RpcConnectionTest {
         .exceptionally(_ -> null)
         .join();
 
-    assertThat(received.resultNow().user()).isEqualTo("ann");
+    assertThat(received.resultNow().user()).isEqualTo(user);
+    assertThat(CONTEXT.withCaller(received.resultNow()).fairKey("c"))
+        .isEqualTo(FairKey.of(user, "c", "Zoë\n"));
     assertThat(received.resultNow().bindings()).isEmpty();
   }
 

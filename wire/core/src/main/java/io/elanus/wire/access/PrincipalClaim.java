@@ -2,7 +2,7 @@ package io.elanus.wire.access;
 
 import io.elanus.base.error.DbException;
 
-/// What a request says about the end user or tenant for whom it acts. The client chooses it, so it
+/// A request's statement of the end user or tenant for whom it acts. The client chooses it, so it
 /// is no proof of identity.
 ///
 /// @param principal `rls_principal`; empty if the request names none

@@ -1,5 +1,8 @@
 package io.elanus.wire.access;
 
+import java.util.List;
+import java.util.stream.Stream;
+
 /// A class of operations that share a rate limit, corresponding to Milvus's `RateType`.
 public enum RateClass {
   DDL_COLLECTION("DDLCollection", Kind.DDL, "database.force.deny.collectionDDL", ""),
@@ -18,6 +21,10 @@ public enum RateClass {
       "DQLSearch", Kind.READ, "database.force.deny.reading", "collection.searchRate.max.vps"),
   DQL_QUERY("DQLQuery", Kind.READ, "database.force.deny.reading", "collection.queryRate.max.qps");
 
+  /// Every [#principalProperty].
+  public static final List<String> PRINCIPAL_KEYS =
+      Stream.of(values()).map(RateClass::principalProperty).filter(key -> !key.isEmpty()).toList();
+
   /// The category that determines which force-deny switches apply.
   public enum Kind {
     DDL,
@@ -32,12 +39,18 @@ public enum RateClass {
   private final String denyProperty;
 
   private final String rateProperty;
+  private final String principalProperty;
 
   RateClass(String wireName, Kind kind, String denyProperty, String rateProperty) {
     this.wireName = wireName;
     this.kind = kind;
     this.denyProperty = denyProperty;
     this.rateProperty = rateProperty;
+    // An import job has no principal.
+    this.principalProperty =
+        wireName.equals("DMLBulkLoad")
+            ? ""
+            : rateProperty.replace("collection.", "elanus.principal.");
   }
 
   /// Returns the factor from a configured rate to request cost. Write rates are configured in MiB
@@ -63,5 +76,11 @@ public enum RateClass {
   /// Returns the collection property that overrides the rate, or an empty string if there is none.
   public String rateProperty() {
     return rateProperty;
+  }
+
+  /// Returns the collection property that limits the rate of each principal, or an empty string if
+  /// there is none. A principal's tag of the same name overrides it.
+  public String principalProperty() {
+    return principalProperty;
   }
 }

@@ -1,6 +1,7 @@
 package io.elanus.wire.meta;
 
 import io.elanus.base.schema.PropertyKeys;
+import io.elanus.wire.access.RateClass;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -39,7 +40,7 @@ public final class OptionKeys {
                         PropertyKeys.FUZZINESS,
                         PropertyKeys.PREFIX,
                         RowSecurity.PRINCIPAL_IS_USER),
-                    WritePolicy.KEYS.stream())
+                    Stream.concat(WritePolicy.KEYS.stream(), RateClass.PRINCIPAL_KEYS.stream()))
                 .toList();
         // IndexParamsResolver tells where the recall target belongs.
         case INDEX ->

@@ -109,9 +109,9 @@ public record CallContext(
   }
 
   /// Returns the key under which this request shares a queue: its user, and then `lane`, which is
-  /// usually a collection id.
+  /// usually a collection id, together with the principal that it names.
   public FairKey fairKey(Object lane) {
-    return FairKey.of(caller.user(), lane);
+    return FairKey.of(caller.user(), lane, caller.claim().principal());
   }
 
   /// Starts an execution of this request in its [lane][#fairKey] of `pool`.

@@ -3,6 +3,7 @@ package io.elanus.wire.service;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /// A process's own account of its state, which every member of a cluster serves (rule R-24).
@@ -26,8 +27,24 @@ public interface NodeService {
   /// Requests a [RecentUsage].
   record ListUsage() {}
 
-  /// The `total` usage of a process, and that of its busiest `collections` and `users`.
-  record RecentUsage(Usage total, List<CollectionUsage> collections, List<UserUsage> users) {}
+  /// The `total` usage of a process, and that of its busiest `collections`, `users` and
+  /// `principals`. A process of a cluster version below 14 reports no principals.
+  record RecentUsage(
+      Usage total,
+      List<CollectionUsage> collections,
+      List<UserUsage> users,
+      List<PrincipalUsage> principals) {
+    public RecentUsage {
+      principals = Objects.requireNonNullElse(principals, List.of());
+    }
+  }
+
+  /// The principal `name`, as the requests of `user` to `collection` give it. Different users and
+  /// collections may mean different tenants by one name.
+  record Principal(CollectionId collection, String user, String name) {}
+
+  /// The `usage` of a `principal`.
+  record PrincipalUsage(Principal principal, Usage usage) {}
 
   /// The `usage` of the collection `id`.
   record CollectionUsage(CollectionId id, Usage usage) {}

@@ -8,6 +8,10 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe.
 public interface QuotaService {
+  /// The most buckets that a process keeps, because clients can invent principals. Beyond it, the
+  /// least recently used one is forgotten, and is full at its next use.
+  int MAX_BUCKETS = 50_000;
+
   /// Takes tokens from each bucket that has any, even if that leaves it in debt. Repeating a call
   /// takes them again.
   CompletableFuture<Grants> acquire(CallContext context, AcquireTokens request);
@@ -15,7 +19,7 @@ public interface QuotaService {
   /// Identifies a token bucket.
   ///
   /// @param rateClass the kind of request that it limits
-  /// @param scope names a database, collection or partition, or is empty for the cluster
+  /// @param scope names a database, collection, partition or principal, or is empty for the cluster
   record Bucket(RateClass rateClass, String scope) {}
 
   /// Asks for `tokens` from `bucket`, which refills at the positive `rate` per second.

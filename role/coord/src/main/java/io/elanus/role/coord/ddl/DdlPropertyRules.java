@@ -7,6 +7,7 @@ import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.role.coord.catalog.CatalogErrors;
+import io.elanus.wire.access.RateClass;
 import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
@@ -53,6 +54,12 @@ final class DdlPropertyRules {
     for (String key : List.of(PropertyKeys.FUZZINESS, PropertyKeys.PREFIX)) {
       if (set.containsKey(key)) {
         ClusterVersion.require(ClusterVersion.TYPOS, clusterVersion, "the property " + key);
+      }
+    }
+    for (String key : RateClass.PRINCIPAL_KEYS) {
+      if (set.containsKey(key)) {
+        ClusterVersion.require(
+            ClusterVersion.RUNNING_REQUESTS, clusterVersion, "the property " + key);
       }
     }
   }

@@ -1,9 +1,11 @@
 package io.elanus.role.coord.ddl;
 
+import com.google.common.primitives.Doubles;
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.context.ClusterVersionStore;
+import io.elanus.wire.access.RateClass;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.ClusterVersion;
@@ -39,8 +41,10 @@ record RowPolicyDdl(Catalog catalog, ClusterVersionStore version) {
     return switch (request) {
       case DdlRequest.PutRowPolicy put -> put(meta, put.policy(), put.replaces());
       case DdlRequest.DropRowPolicy drop -> change(meta, without(meta, drop.name()));
-      case DdlRequest.SetPrincipalTags set ->
-          changeTags(meta, set.principal(), tags -> tags.putAll(set.tags()));
+      case DdlRequest.SetPrincipalTags set -> {
+        set.tags().forEach((key, json) -> checkRateTag(meta, key, json));
+        yield changeTags(meta, set.principal(), tags -> tags.putAll(set.tags()));
+      }
       case DdlRequest.DeletePrincipalTags delete -> {
         Set<String> keys = Set.copyOf(delete.keys());
         yield changeTags(
@@ -49,6 +53,21 @@ record RowPolicyDdl(Catalog catalog, ClusterVersionStore version) {
             tags -> tags.keySet().removeIf(key -> keys.isEmpty() || keys.contains(key)));
       }
     };
+  }
+
+  /// Rejects a tag that would only seem to limit the rate of its principal.
+  private static void checkRateTag(CollectionMeta meta, String key, String json) {
+    if (RateClass.PRINCIPAL_KEYS.contains(key)) {
+      if (Doubles.tryParse(json.strip()) == null) {
+        throw DbException.invalid("the tag " + key + " must be a number");
+      }
+      if (!meta.options().properties().containsKey(key)) {
+        throw DbException.invalid(
+            "the tag "
+                + key
+                + " overrides the collection property of that name; set that first, to -1 for no limit");
+      }
+    }
   }
 
   private static DdlPlan put(CollectionMeta meta, RowPolicy policy, boolean replaces) {

@@ -8,9 +8,9 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.QuotaService;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 
 /// Holds the cluster-wide token buckets. Each demand carries its rate, so the center needs neither
@@ -23,7 +23,7 @@ public final class QuotaCenter implements QuotaService {
   private final Clock clock;
 
   @GuardedBy("this")
-  private final Map<Bucket, TokenBucket> buckets = new HashMap<>();
+  private final SequencedMap<Bucket, TokenBucket> buckets = new LinkedHashMap<>();
 
   @GuardedBy("this")
   private Deadline nextEviction;
@@ -45,6 +45,10 @@ public final class QuotaCenter implements QuotaService {
     for (Demand demand : request.demands()) {
       TokenBucket bucket =
           buckets.computeIfAbsent(demand.bucket(), _ -> new TokenBucket(demand.rate(), now));
+      buckets.putLast(demand.bucket(), bucket);
+      if (buckets.size() > MAX_BUCKETS) {
+        buckets.pollFirstEntry();
+      }
       boolean granted = bucket.tryAcquire(demand.rate(), demand.tokens(), now);
       grants.add(new Grant(granted, bucket.secondsUntilAvailable()));
     }

@@ -1,6 +1,7 @@
 package io.elanus.role.proxy.access;
 
 import io.elanus.base.config.Booleans;
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.loop.LoopThread;
 import io.elanus.base.memory.SharedCache;
 import io.elanus.base.schema.CollectionSchema;
@@ -11,6 +12,7 @@ import io.elanus.role.proxy.plan.RowRules;
 import io.elanus.role.proxy.plan.RowScope;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.PrincipalTags;
 import io.elanus.wire.meta.RowPolicy;
 import io.elanus.wire.meta.RowSecurity;
 import io.elanus.wire.service.CallContext;
@@ -22,11 +24,14 @@ import java.util.concurrent.CompletableFuture;
 /// Decides which rows a request may touch. It attaches the decision to the request's copy of the
 /// collection, without which a collection with `rls.enabled` can be neither read nor written.
 ///
-/// The rules of a principal are cached for one version of the collection, which every change of
-/// policies or tags ends.
+/// The rules and tags of a principal are cached for one version of the collection, which every
+/// change of policies or tags ends.
 ///
 /// Thread-safe.
 public final class RowPolicyEnforcer {
+  /// The heap of an entry in a map of tags, without its characters.
+  private static final long TAG_BYTES = 128;
+
   private final Authorizer authorizer;
   private final CollectionCache collections;
   private final CatalogService catalog;
@@ -34,6 +39,9 @@ public final class RowPolicyEnforcer {
 
   private record Key(Object version, String principal, List<RowPolicy.Action> actions)
       implements SharedCache.Key<RowRules> {}
+
+  private record TagsKey(Object version, String principal)
+      implements SharedCache.Key<PrincipalTags> {}
 
   public RowPolicyEnforcer(
       Authorizer authorizer,
@@ -70,6 +78,34 @@ public final class RowPolicyEnforcer {
     return rules == null
         ? load(context, collection, key)
         : CompletableFuture.completedFuture(collection.scopedTo(new RowScope(rules)));
+  }
+
+  /// Returns the tags of a principal, whose values are JSON text.
+  public CompletableFuture<Map<String, String>> tagsOf(
+      CallContext context, CollectionId id, String principal) {
+    return collections
+        .byId(context, id)
+        .thenCompose(collection -> {
+          TagsKey key = new TagsKey(collection.version(), principal);
+          PrincipalTags cached = cache.get(key);
+          return cached != null
+              ? CompletableFuture.completedFuture(cached.tags())
+              : catalog
+                  .principalTags(context, new CatalogService.FindPrincipalTags(id, principal))
+                  .thenApplyAsync(found -> remember(key, found), LoopThread::offload);
+        });
+  }
+
+  private Map<String, String> remember(TagsKey key, PrincipalTags found) {
+    long chars =
+        found.tags().entrySet().stream()
+            .mapToLong(tag -> tag.getKey().length() + tag.getValue().length())
+            .sum();
+    cache.put(
+        key,
+        found,
+        4L * key.principal.length() + 2 * chars + TAG_BYTES * (1 + found.tags().size()));
+    return found.tags();
   }
 
   /// Rejects an import job into a collection with policies, unless its `options` ask to skip them.

@@ -116,7 +116,7 @@ public final class LookupLimiter implements AutoCloseable {
     synchronized (this) {
       long now = threads.clock().nanoTime();
       if (!waiting.isEmpty() || !tryAcquire(now, intervalNanos)) {
-        if (waiting.weight(key) >= Math.clamp(MAX_BACKLOG_NANOS / intervalNanos, 1, MAX_QUEUED)) {
+        if (!waiting.hasRoom(key, Math.clamp(MAX_BACKLOG_NANOS / intervalNanos, 1, MAX_QUEUED))) {
           rejections.increment();
           return CompletableFuture.failedFuture(
               DbException.withMessageSuffix(

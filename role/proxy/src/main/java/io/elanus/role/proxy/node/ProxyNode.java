@@ -166,7 +166,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
     this.recall =
         new RecallSampler(
             shardReader, config.recall(), threads.clock(), memory, environment.metrics());
-    this.quotas = newQuotaManager(services, environment, config);
+    this.quotas = newQuotaManager(deps, environment);
     this.ddl = new DdlTask(deps);
 
     this.pipeline =
@@ -197,15 +197,15 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
         new RequestControl(pipeline, authorizer, deps.caches().version(), survey));
   }
 
-  private static QuotaManager newQuotaManager(
-      ProxyServices services, Environment environment, ProxyConfig config) {
+  private static QuotaManager newQuotaManager(ProxyDeps deps, Environment environment) {
     return new QuotaManager(
-        config.quotas(),
+        deps.config().quotas(),
         new QuotaManager.Sources(
-            services.catalog(),
-            services.data(),
+            deps.services().catalog(),
+            deps.services().data(),
             QuotaManager.segmentHeapUsage(environment.memory()),
-            environment.quotaPeers()),
+            environment.quotaPeers(),
+            deps.policies()::tagsOf),
         environment.threads(),
         environment.metrics());
   }

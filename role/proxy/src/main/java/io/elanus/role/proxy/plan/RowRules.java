@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// What the policies of a collection allow one principal in one kind of request.
+/// The conditions that the policies of a collection set for one principal and kind of request.
 ///
 /// Immutable.
 ///

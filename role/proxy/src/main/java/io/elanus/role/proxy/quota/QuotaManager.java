@@ -3,7 +3,9 @@ package io.elanus.role.proxy.quota;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PartitionId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryPool;
@@ -28,6 +30,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.DoubleSupplier;
@@ -77,7 +81,19 @@ public final class QuotaManager implements AutoCloseable {
       CatalogService catalog,
       DataCoordService data,
       DoubleSupplier memoryUsage,
-      QuotaPeers peers) {}
+      QuotaPeers peers,
+      TagSource tags) {}
+
+  /// Looks up the tags of a principal, whose values are JSON text.
+  public interface TagSource {
+    CompletableFuture<Map<String, String>> tagsOf(
+        CallContext context, CollectionId collection, String principal);
+  }
+
+  /// The `rate` in cost per second of the bucket that `scope` names.
+  private record PrincipalRate(String scope, double rate) {
+    static final PrincipalRate UNLIMITED = new PrincipalRate("", Double.POSITIVE_INFINITY);
+  }
 
   public QuotaManager(QuotaConfig config, Sources sources, Threads threads, MeterRegistry metrics) {
     this.config = config.switches().enabled() ? config : config.withoutLimits();
@@ -173,10 +189,33 @@ public final class QuotaManager implements AutoCloseable {
             return work.get();
           }
           CompletableFuture<Void> sampled = startSampling();
-          return (scope.limitsDisk(rateClass)
-                  ? sampled.thenCompose(_ -> admit(request, scope))
-                  : admit(request, scope))
+          return (scope.limitsDisk(rateClass) ? sampled : Futures.done())
+              .thenCompose(_ -> findPrincipalRate(context, rateClass, scope))
+              .thenCompose(principal -> admit(request, scope, principal))
               .thenCompose(_ -> work.get());
+        });
+  }
+
+  /// Reads the principal's tags only if the collection has the property, so that other requests
+  /// need no lookup.
+  private CompletableFuture<PrincipalRate> findPrincipalRate(
+      CallContext context, RateClass rateClass, QuotaScope scope) {
+    String key = rateClass.principalProperty();
+    String property = scope.property(key);
+    String principal = property == null ? "" : scope.principalOf(context.caller());
+    if (principal.isEmpty()) {
+      return CompletableFuture.completedFuture(PrincipalRate.UNLIMITED);
+    }
+    CollectionId id = Objects.requireNonNull(scope.collection()).id();
+    return sources
+        .tags()
+        .tagsOf(context, id, principal)
+        .thenApply(tags -> {
+          double configured =
+              UsageSnapshot.parseOrDefault(
+                  tags.get(key), UsageSnapshot.parseOrDefault(property, -1));
+          return new PrincipalRate(
+              "principal " + id + " " + principal, RateTable.limit(rateClass, configured));
         });
   }
 
@@ -216,7 +255,8 @@ public final class QuotaManager implements AutoCloseable {
                 .orElse(QuotaScope.NONE));
   }
 
-  private CompletableFuture<Void> admit(QuotaRequest request, QuotaScope scope) {
+  private CompletableFuture<Void> admit(
+      QuotaRequest request, QuotaScope scope, PrincipalRate principal) {
     CollectionMeta collection = scope.collection();
     count(request.rateClass(), "total");
     CompletableFuture<Void> admitted;
@@ -227,7 +267,9 @@ public final class QuotaManager implements AutoCloseable {
       if (denial != null) {
         throw DbException.withFields(ErrorCode.QUOTA_EXCEEDED, "reason", denial);
       }
-      admitted = limiter.acquire(limits(request, snapshot, collection, partitions), request.cost());
+      List<RateLimiter.Limit> limits = limits(request, snapshot, collection, partitions);
+      addLimit(limits, request.rateClass(), principal.scope(), principal.rate());
+      admitted = limiter.acquire(limits, request.cost());
     } catch (DbException e) {
       admitted = CompletableFuture.failedFuture(e);
     }

@@ -1,8 +1,10 @@
 package io.elanus.role.proxy.quota;
 
 import io.elanus.base.schema.PropertyKeys;
+import io.elanus.wire.access.Caller;
 import io.elanus.wire.access.RateClass;
 import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.RowSecurity;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +36,18 @@ record QuotaScope(Map<String, String> databaseQuotas, @Nullable CollectionMeta c
 
   /// Returns whether any property applies to requests of this class.
   boolean restricts(RateClass rateClass) {
-    return denies(rateClass) || limitsDisk(rateClass) || property(rateClass.rateProperty()) != null;
+    return denies(rateClass)
+        || limitsDisk(rateClass)
+        || property(rateClass.rateProperty()) != null
+        || property(rateClass.principalProperty()) != null;
+  }
+
+  /// Returns the principal whose rate a request counts towards, or an empty string. Where the
+  /// principal is the user, a false claim must not use up the rate of another.
+  String principalOf(Caller caller) {
+    if (collection == null || !RowSecurity.of(collection).principalIsUser()) {
+      return caller.claim().principal();
+    }
+    return caller.claim().skipsPolicies() ? "" : caller.user();
   }
 }

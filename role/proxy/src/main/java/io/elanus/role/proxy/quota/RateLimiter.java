@@ -7,6 +7,7 @@ import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.TokenBucket;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.QuotaService;
 import io.elanus.wire.service.QuotaService.AcquireTokens;
 import io.elanus.wire.service.QuotaService.Bucket;
 import io.elanus.wire.service.QuotaService.Demand;
@@ -14,9 +15,9 @@ import io.elanus.wire.service.QuotaService.Grant;
 import io.elanus.wire.service.QuotaService.Grants;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -85,7 +86,7 @@ final class RateLimiter {
   private final Clock clock;
 
   @GuardedBy("this")
-  private final Map<Bucket, Account> accounts = new HashMap<>();
+  private final SequencedMap<Bucket, Account> accounts = new LinkedHashMap<>();
 
   /// The time of the next attempt to reach the coordinator, or null while it is reachable.
   @GuardedBy("this")
@@ -117,6 +118,10 @@ final class RateLimiter {
     for (Limit limit : limits) {
       Account account =
           accounts.computeIfAbsent(limit.bucket(), _ -> new Account(limit.rate() / proxies, now));
+      accounts.putLast(limit.bucket(), account);
+      if (accounts.size() > QuotaService.MAX_BUCKETS) {
+        accounts.pollFirstEntry();
+      }
       double idleSeconds = account.idleSeconds(now);
       if (idleSeconds > EXPIRY_SECONDS) {
         account.prefetched = 0;

@@ -9,6 +9,8 @@ import io.elanus.role.proxy.usage.Tally.Total;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.NodeService.CollectionUsage;
+import io.elanus.wire.service.NodeService.Principal;
+import io.elanus.wire.service.NodeService.PrincipalUsage;
 import io.elanus.wire.service.NodeService.RecentUsage;
 import io.elanus.wire.service.NodeService.UserUsage;
 import java.util.Arrays;
@@ -16,7 +18,7 @@ import java.util.List;
 import java.util.stream.DoubleStream;
 import org.jspecify.annotations.Nullable;
 
-/// The usage of one process by collection and by user.
+/// The usage of one process by collection, by user and by principal.
 ///
 /// Thread-safe.
 public final class UsageLedger {
@@ -28,8 +30,8 @@ public final class UsageLedger {
   public static final List<Operation> WRITES =
       List.of(Operation.INSERT, Operation.UPSERT, Operation.DELETE);
 
-  /// The number of collections, and of users, in a report of the [#recent] usage.
-  static final int MAX_REPORTED = 500;
+  /// The number of collections, of users and of principals in a report of the [#recent] usage.
+  public static final int MAX_REPORTED = 500;
 
   private static final double[] BOUNDS_NANOS = latencyBoundsNanos();
 
@@ -43,7 +45,7 @@ public final class UsageLedger {
 
   /// A task of [#runStep], and the request that it has passed to the proxy.
   private static final class Step {
-    @Nullable Caller caller;
+    Caller caller = Caller.NONE;
   }
 
   private static final ScopedValue<Step> STEP = ScopedValue.newInstance();
@@ -51,9 +53,13 @@ public final class UsageLedger {
   private final UsageTable<CollectionId> collections;
   private final UsageTable<String> users;
 
+  /// Never exported, because clients would choose the names and the number of the series.
+  private final UsageTable<Principal> principals;
+
   public UsageLedger(Clock clock) {
     this.collections = new UsageTable<>(clock);
     this.users = new UsageTable<>(clock);
+    this.principals = new UsageTable<>(clock);
   }
 
   /// Returns the inclusive upper bounds of all histogram buckets but the last: Milvus's, from 0.1
@@ -84,7 +90,7 @@ public final class UsageLedger {
     collections.add(/* key= */ null, zeros);
   }
 
-  /// Charges a call to its user and to the collection of its request.
+  /// Charges a call to its user, its principal and the collection of its request.
   public void record(Caller caller, Call call) {
     Operation operation = call.operation();
     boolean succeeded = call.outcome() == Measure.SUCCEEDED;
@@ -93,7 +99,7 @@ public final class UsageLedger {
             .add(Total.REQUESTS, caller.account().markCounted() ? 1 : 0)
             .add(Total.LATENCY, call.latencyNanos())
             .add(Total.CPU, call.cpuNanos());
-    chargeUser(caller.user(), usage);
+    chargeClient(caller, usage);
     usage.add(operation, call.outcome(), 1);
     if (succeeded && (READS.contains(operation) || WRITES.contains(operation))) {
       int found = Arrays.binarySearch(BOUNDS_NANOS, (double) call.latencyNanos());
@@ -111,7 +117,7 @@ public final class UsageLedger {
         new Tally()
             .add(Total.REQUESTS, caller.account().markCounted() ? 1 : 0)
             .add(Total.ERRORS, 1);
-    chargeUser(caller.user(), usage);
+    chargeClient(caller, usage);
     collections.add(caller.account().collection(), usage);
   }
 
@@ -119,10 +125,10 @@ public final class UsageLedger {
   public void recordTask(FairKey key, long cpuNanos) {
     Tally usage = new Tally().add(Total.CPU, cpuNanos);
     // Without a user, the lane is also the tenant.
-    if (key.tenant() instanceof String user && !user.equals(key.lane())) {
-      chargeUser(user, usage);
-    }
-    collections.add(key.lane() instanceof CollectionId id ? id : null, usage);
+    String user = key.tenant() instanceof String name && !name.equals(key.lane()) ? name : "";
+    CollectionId collection = key.lane() instanceof CollectionId id ? id : null;
+    chargeClient(user, collection, key.principal(), usage);
+    collections.add(collection, usage);
   }
 
   /// Runs a step of a frontend, such as decoding a large request, and charges its CPU time to
@@ -136,9 +142,9 @@ public final class UsageLedger {
       ScopedValue.where(STEP, step).run(task);
     } finally {
       Tally usage = new Tally().add(Total.CPU, threads.cpuNanos() - startNanos);
-      Caller caller = step.caller;
-      chargeUser(user, usage);
-      collections.add(caller == null ? null : caller.account().collection(), usage);
+      CollectionId collection = step.caller.account().collection();
+      chargeClient(user, collection, step.caller.claim().principal(), usage);
+      collections.add(collection, usage);
     }
   }
 
@@ -151,9 +157,17 @@ public final class UsageLedger {
     return isInStep;
   }
 
-  private void chargeUser(String user, Tally usage) {
+  private void chargeClient(Caller caller, Tally usage) {
+    chargeClient(caller.user(), caller.account().collection(), caller.claim().principal(), usage);
+  }
+
+  private void chargeClient(
+      String user, @Nullable CollectionId collection, String principal, Tally usage) {
     if (!user.isEmpty()) {
       users.add(user, usage);
+    }
+    if (collection != null && !principal.isEmpty()) {
+      principals.add(new Principal(collection, user, principal), usage);
     }
   }
 
@@ -162,6 +176,7 @@ public final class UsageLedger {
     return new RecentUsage(
         collections.total(),
         collections.busiest(MAX_REPORTED, CollectionUsage::new),
-        users.busiest(MAX_REPORTED, UserUsage::new));
+        users.busiest(MAX_REPORTED, UserUsage::new),
+        principals.busiest(MAX_REPORTED, PrincipalUsage::new));
   }
 }

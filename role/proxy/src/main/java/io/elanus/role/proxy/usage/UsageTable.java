@@ -15,7 +15,7 @@ import java.util.function.BiFunction;
 import java.util.function.ToLongBiFunction;
 import org.jspecify.annotations.Nullable;
 
-/// The usage of the collections, or of the users, on one process.
+/// The usage of the collections, the users or the principals on one process.
 ///
 /// Keys are ranked by their *load* in the current and the previous [#WINDOW], so earlier usage
 /// neither helps nor hinders a key.

@@ -71,8 +71,7 @@ public final class UnsupportedOptionValidator {
       keysOf(RateClass::denyProperty, PropertyKeys.FORCE_DENY_DDL);
 
   private static final Set<String> LIMIT_KEYS =
-      keysOf(
-          RateClass::rateProperty,
+      withRateKeys(
           PropertyKeys.DATABASE_DISK_QUOTA,
           PropertyKeys.COLLECTION_DISK_QUOTA,
           PropertyKeys.PARTITION_DISK_QUOTA,
@@ -88,8 +87,7 @@ public final class UnsupportedOptionValidator {
 
   /// The same for a collection, which does not inherit them from its database.
   private static final Set<String> COLLECTION_KEYS =
-      keysOf(
-          RateClass::rateProperty,
+      withRateKeys(
           PropertyKeys.COLLECTION_DISK_QUOTA,
           PropertyKeys.PARTITION_DISK_QUOTA,
           PropertyKeys.TTL_SECONDS,
@@ -108,6 +106,12 @@ public final class UnsupportedOptionValidator {
   private static Set<String> keysOf(Function<RateClass, String> property, String... others) {
     Set<String> keys = new TreeSet<>(List.of(others));
     Stream.of(RateClass.values()).map(property).filter(key -> !key.isEmpty()).forEach(keys::add);
+    return keys;
+  }
+
+  private static Set<String> withRateKeys(String... others) {
+    Set<String> keys = keysOf(RateClass::rateProperty, others);
+    keys.addAll(RateClass.PRINCIPAL_KEYS);
     return keys;
   }
 

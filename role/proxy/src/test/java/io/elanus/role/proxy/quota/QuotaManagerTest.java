@@ -2,6 +2,7 @@ package io.elanus.role.proxy.quota;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
@@ -14,14 +15,19 @@ import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.node.FakeCluster;
 import io.elanus.testkit.TestThreads;
+import io.elanus.wire.access.Caller;
+import io.elanus.wire.access.Operation;
+import io.elanus.wire.access.PrincipalClaim;
 import io.elanus.wire.access.RateClass;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
+import io.elanus.wire.meta.RowSecurity;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.CollectionView;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DataCoordService.StoredSize;
 import io.elanus.wire.service.DataCoordService.StoredSizes;
+import io.elanus.wire.service.QuotaService;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -30,11 +36,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /// Tests rate limits, force-deny switches, and memory and disk protection.
 class QuotaManagerTest {
+  private static final String PRINCIPAL_RATE = "elanus.principal.searchRate.max.vps";
   private static final int MB = 1 << 20;
 
   private final TestThreads threads = new TestThreads();
@@ -44,6 +53,8 @@ class QuotaManagerTest {
   private Map<String, String> databaseProperties = Map.of();
   private CollectionMeta collection = FakeCluster.collection(/* shards= */ 1);
   private @Nullable DbException lookupFailure;
+  private final Caller caller = new Caller("app", Operation.SEARCH, "default");
+  private Map<String, Map<String, String>> tags = Map.of();
   private long storedBytes;
   private double memoryUsage;
 
@@ -80,7 +91,13 @@ class QuotaManagerTest {
     QuotaManager quotas =
         new QuotaManager(
             ConfigBinder.bind(QuotaConfig.class, Settings.of(settings)),
-            new QuotaManager.Sources(catalog, data, () -> memoryUsage, QuotaPeers.NONE),
+            new QuotaManager.Sources(
+                catalog,
+                data,
+                () -> memoryUsage,
+                QuotaPeers.NONE,
+                (_, _, principal) ->
+                    CompletableFuture.completedFuture(tags.getOrDefault(principal, Map.of()))),
             threads,
             metrics);
     threads.advance(Duration.ofSeconds(3));
@@ -95,7 +112,7 @@ class QuotaManagerTest {
   private String submit(QuotaManager quotas, RateClass type, double cost) {
     return quotas
         .runIfAdmitted(
-            CallContext.background("test"),
+            CallContext.background("test").withCaller(caller),
             new QuotaRequest(
                 type, "default", type == RateClass.DDL_INDEX ? "" : "c", List.of(), cost),
             () ->
@@ -211,6 +228,59 @@ class QuotaManagerTest {
     withProperties(Map.of());
 
     submit(quotas, RateClass.DQL_SEARCH, 9);
+  }
+
+  /// Returns how many of ten searches of a principal are admitted.
+  private long admitted(QuotaManager quotas, String principal) {
+    caller.setClaim(new PrincipalClaim(principal, /* skipsPolicies= */ false));
+    return IntStream.range(0, 10)
+        .filter(_ -> catchThrowable(() -> submit(quotas, RateClass.DQL_SEARCH, 1)) == null)
+        .count();
+  }
+
+  @Test
+  void eachPrincipalHasItsOwnRateWhichATagOverrides() {
+    withProperties(Map.of(PRINCIPAL_RATE, "2", "collection.searchRate.max.vps", "29"));
+    tags =
+        Map.of(
+            "more",
+            Map.of(PRINCIPAL_RATE, "5"),
+            "all",
+            Map.of(PRINCIPAL_RATE, "-1"),
+            "none",
+            Map.of(PRINCIPAL_RATE, "0"));
+    QuotaManager quotas = quotas();
+
+    assertThat(
+            Stream.of("ann", "bob", "more", "none", "all", "", "late")
+                .map(name -> admitted(quotas, name)))
+        .containsExactly(2L, 2L, 5L, 0L, 10L, 10L, 0L);
+  }
+
+  @Test
+  void aUserWhoIsThePrincipalCannotSpendTheRateOfAnother() {
+    withProperties(Map.of(PRINCIPAL_RATE, "2", RowSecurity.PRINCIPAL_IS_USER, "true"));
+    QuotaManager quotas = quotas();
+
+    assertThat(Stream.of("bob", "", "app").map(name -> admitted(quotas, name)))
+        .containsExactly(2L, 0L, 0L);
+  }
+
+  @Test
+  void inventedPrincipalsEvictOnlyTheLeastRecentlyUsedBucket() {
+    withProperties(Map.of(PRINCIPAL_RATE, "1"));
+    QuotaManager quotas = quotas();
+    admitted(quotas, "busy");
+    admitted(quotas, "idle");
+    admitted(quotas, "busy");
+
+    for (int i = 1; i < QuotaService.MAX_BUCKETS; i++) {
+      caller.setClaim(new PrincipalClaim("p" + i, /* skipsPolicies= */ false));
+      submit(quotas, RateClass.DQL_SEARCH, 1);
+    }
+
+    assertThat(admitted(quotas, "busy")).isZero();
+    assertThat(admitted(quotas, "idle")).isOne();
   }
 
   @Test
