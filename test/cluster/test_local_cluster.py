@@ -1,4 +1,4 @@
-"""Runs `elanus cluster` with its real stores. Requires pytest, etcd, and MinIO or versitygw. $ELANUS names the launcher."""
+"""Runs `elanus cluster` with its real stores. Requires pytest, etcd, Chromium, and MinIO or versitygw. $ELANUS names the launcher."""
 import json
 import os
 import re
@@ -7,6 +7,7 @@ import signal
 import socket
 import struct
 import subprocess
+from pathlib import Path
 
 import pytest
 
@@ -105,6 +106,21 @@ def assert_usage_spans_the_roles(launcher):
 
     cpu_series = "elanus_collection_cpu_seconds_total", 'db_name="default",collection_name="notes"'
     wait_for("the usage", is_reported, TIMEOUT_SECONDS)
+
+    def is_shown():
+        launcher.ids()
+        html = rendered(f"http://127.0.0.1:{launcher.processes()['datanode-1']['managementPort']}/#/usage", launcher.data.parent)
+        cells = re.search(r'>default\.notes(?:</a>)?</td><td class="number">[\d.]+</td><td class="number">([\d.]+)<', html)
+        return cells and float(cells[1]) > 0
+
+    wait_for("the requests in the console's Usage view", is_shown, TIMEOUT_SECONDS)
+
+
+def rendered(url: str, directory: Path) -> str:
+    """Returns the HTML of a page once Chromium has run its scripts and their requests."""
+    return subprocess.check_output(["chromium", "--headless", "--no-sandbox", "--no-proxy-server", "--disable-background-networking",
+                                    f"--user-data-dir={directory}/chromium", "--virtual-time-budget=2000", "--dump-dom", url],
+                                   text=True, stderr=subprocess.DEVNULL, timeout=TIMEOUT_SECONDS)
 
 
 def assert_stores_are_closed(processes):

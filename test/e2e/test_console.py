@@ -55,7 +55,7 @@ FILMS = "films_and_series_catalog_2021"
 MODELS = ROOT / "test/testkit/src/main/resources/io/elanus/testkit/models"
 DEFAULT_MODEL = Path(os.environ.get("MODELS", ROOT / "target/ci/models")) / "MiniLM"
 SAMPLE = "sample_dictionary"
-VIEWS = ["Collections", "Search", "Jobs", "REST API", "Usage", "Overview", "Cluster", "Broadcasts", "Channels"]
+VIEWS = ["Collections", "Search", "Jobs", "Requests", "REST API", "Usage", "Overview", "Cluster", "Broadcasts", "Channels"]
 
 
 def populate(server):
@@ -276,7 +276,7 @@ def test_login_and_grants(page, site):
     page.get_by_label("User").focus()
     sign_in(page, "ann:sécret!")
     expect(row(page, "birds")).to_contain_text("31")
-    assert page.get_by_role("link").all_inner_texts() == ["Collections", "Search", "Jobs", "REST API", "Usage", "birds"]
+    assert page.get_by_role("link").all_inner_texts() == ["Collections", "Search", "Jobs", "Requests", "REST API", "Usage", "birds"]
     expect(page.get_by_text("default password")).to_have_count(0)
     site.rest("collections/describe", collectionName="__proto__")
     go(page, "Usage")
@@ -950,7 +950,8 @@ def test_a_wide_table_stays_readable(page, cinema, width):
     assert page.get_by_role("link", name=FILMS).evaluate("link => link.getClientRects().length") == 1
     screenshot(page, "films-list")
     go(page, "Usage")
-    expect(row(page, FILMS).get_by_role("cell").nth(2)).to_be_in_viewport(ratio=1)
+    requests = page.locator(".card", has_text="The busiest").get_by_role("row", name=FILMS).get_by_role("cell").nth(2).bounding_box()
+    assert requests["x"] + requests["width"] <= width
     screenshot(page, "films-usage")
     go(page, "Collections")
     page.get_by_role("link", name=FILMS).click()
@@ -1073,6 +1074,28 @@ def test_rows_under_policies_need_a_principal(page: Page, cinema: Server, shop: 
     page.get_by_label("Skip the policies").check()
     expect(page.locator(".hits li")).to_have_count(4)
 
+    cinema.rest("entities/query", rlsPrincipal=HOSTILE, **name)
+    go(page, "Usage")
+    expect(row(page, HOSTILE)).to_contain_text(re.compile("shop.tenants.*root"))
+    screenshot(page, "usage-principals")
+
+
+def test_a_running_request_is_listed_and_canceled(page: Page, cinema: Server, shop: dict[str, str]) -> None:
+    visit(page, cinema, "requests")
+    query = {"filter": f"title != '{HOSTILE}'", "guaranteeTimestamp": str(int(time.time() + 600) * 1000 << 18), **shop}
+    headers = {"Authorization": f"Bearer {cinema.token}", "Request-Timeout": "60"}
+    with ThreadPoolExecutor(1) as pool:
+        read = pool.submit(rest.call, cinema.uri, "entities/query", query, headers)
+        request = row(page, shop["collectionName"])
+        expect(request).to_contain_text(re.compile("Query.*root"))
+        expect(request).to_contain_text(HOSTILE)
+        screenshot(page, "requests")
+        press(request, "Cancel")
+        expect(submit(page, "Cancel the request")).to_be_hidden()
+        with pytest.raises(CallFailed, match="cancel"):
+            read.result()
+    expect(page.get_by_text("No read or write")).to_be_visible()
+
 
 def test_every_view_recovers_from_an_outage(page: Page, cinema: Server, shop: dict[str, str]) -> None:
     tolerate_failed_requests(page)
@@ -1081,6 +1104,7 @@ def test_every_view_recovers_from_an_outage(page: Page, cinema: Server, shop: di
     main = page.get_by_role("main")
     expect(main).to_contain_text("There is no such page.")
     for route, text in (("api", "POST /v2/vectordb/entities/search"), ("jobs", "shop"), ("collections", FILMS), ("usage", "all users"),
+                        ("requests", "No read or write"),
                         (address("collection", shop), "lamp"), (address("search", shop) + "&vector=1,0", "2 of 2 rows"),
                         ("overview", "Memory budget"), ("cluster", "healthy"), ("broadcasts", "CREATE_COLLECTION"), ("channels", "dml_0")):
         page.context.set_offline(True)
@@ -1114,7 +1138,7 @@ def test_the_figures_of_a_frozen_server_are_marked_as_old(page: Page, cinema: Se
         expect(page.get_by_text("The server has not responded since")).to_be_visible()
         expect(process).to_contain_text("unknown")
         uptime = process.get_by_role("cell").nth(6).inner_text()
-        page.clock.fast_forward(30_000)
+        page.clock.fast_forward(50_000)
         screenshot(page, "frozen")
         assert process.get_by_role("cell").nth(6).inner_text() == uptime
     expect(process).to_contain_text("healthy")

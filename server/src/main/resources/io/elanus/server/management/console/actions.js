@@ -26,7 +26,7 @@ export function Dialog({title, isWide, isLocked, onSubmit, onClose, children}) {
  * A dialog that calls `run` with the values of its inputs when it is confirmed, and stays open to show a failure. If something that
  * `run` needs `isMissing`, the failure is removed once it no longer is.
  */
-export function Confirmation({verb, name, title = `${verb} ${name}?`, isDestructive, isMissing, run, onClose, children}) {
+export function Confirmation({verb, name, title = `${verb} ${name}?`, dismissal = 'Cancel', isDestructive, isMissing, run, onClose, children}) {
   const [{isRunning, error}, setState] = useState({});
   useEffect(() => {
     if (!isMissing) setState(state => ({isRunning: state.isRunning}));
@@ -47,7 +47,7 @@ export function Confirmation({verb, name, title = `${verb} ${name}?`, isDestruct
       ${children}
       <${Alert} error=${error} />
       <div class="buttons">
-        <button type="button" disabled=${isRunning} onClick=${close}>Cancel</button>
+        <button type="button" disabled=${isRunning} onClick=${close}>${dismissal}</button>
         <button class=${isDestructive ? 'primary danger' : 'primary'} disabled=${isRunning}>${verb}</button>
       </div>`}
     <//>`;

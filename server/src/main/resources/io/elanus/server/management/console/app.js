@@ -11,6 +11,7 @@ import {Collection} from './views/collection.js';
 import {Collections} from './views/collections.js';
 import {Jobs} from './views/jobs.js';
 import {Overview, Sampler} from './views/overview.js';
+import {Requests} from './views/requests.js';
 import {Search} from './views/search.js';
 import {Usage} from './views/usage.js';
 
@@ -23,6 +24,7 @@ const VIEWS = new Map(Object.entries({
   collection: {title: 'Collection', component: Collection, needs: 'data', parent: 'collections'},
   search: {title: 'Search', component: Search, needs: 'data'},
   jobs: {title: 'Jobs', component: Jobs, needs: 'data'},
+  requests: {title: 'Requests', component: Requests, needs: 'data'},
   api: {title: 'REST API', component: ApiDocs, needs: 'data'},
   usage: {title: 'Usage', component: Usage, needs: 'login'},
   overview: {title: 'Overview', component: Overview, needs: 'monitor'},

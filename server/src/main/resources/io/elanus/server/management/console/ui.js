@@ -90,6 +90,10 @@ export const Loaded = ({state, children}) => html`
     : html`<${Alert} error=${state.error} />`}
   ${state.data !== undefined ? children(state.data) : !state.error && html`<p class="empty" role="status">Loading…</p>`}`;
 
+/** Warns that a report of the whole cluster lacks `count` processes. */
+export const Unreachable = ({count}) =>
+  count > 0 && html`<p class="warning" role="note">Processes that did not respond and are not included: ${count}.</p>`;
+
 export const Card = ({title, hint, children}) => html`
   <section class="card">
     <h2>${title}</h2>

@@ -1,7 +1,7 @@
-// The collections and users that cause the load, summed over all processes. The server omits what the user may not see.
+// The collections, users and principals that cause the load, summed over all processes. The server omits what the user may not see.
 
 import * as api from '../api.js';
-import {Card, Loaded, PagedTable, Select, Stat, bytes, duration, html, link, number, useLoad, useState} from '../ui.js';
+import {Card, Loaded, PagedTable, Select, Stat, Unreachable, bytes, duration, html, link, number, useLoad, useState} from '../ui.js';
 
 const INTERVAL_MS = 3000;
 
@@ -24,13 +24,13 @@ const USAGE_COLUMNS = [
   ['Mean latency', row => latency(row.usage), 'number'],
 ];
 
-function Report({total, collections, users, unreachable, order, session}) {
+function Report({total, collections, users, principals, unreachable, order, session}) {
   const sorted = rows => rows.toSorted((a, b) => ORDERS[order](b) - ORDERS[order](a));
   const visible = session.admin ? '' : ' that you may see';
   const name = ({database: db, name}) =>
     (session.dataUnavailable ? `${db}.${name}` : html`<a href=${link('collection', {db, name})}>${db}.${name}</a>`);
   return html`
-    ${unreachable > 0 && html`<p class="warning" role="note">Processes that did not respond and are not included: ${unreachable}.</p>`}
+    <${Unreachable} count=${unreachable} />
     <dl class="stats">
       <${Stat} label="CPU cores, all users">${cores(total)}<//>
       <${Stat} label="Requests/s">${number(total.requests)}<//>
@@ -49,7 +49,16 @@ function Report({total, collections, users, unreachable, order, session}) {
     <${Card} title="Users" hint=${!session.admin && 'Other users are listed only if you have the privilege SelectUser on them.'}>
       <${PagedTable} rows=${sorted(users)} columns=${[['User', row => row.user, 'key'], ...USAGE_COLUMNS]}
                      empty=${session.user ? `No user${visible} has recent requests.` : 'Requests have no users, because authorization is disabled.'} />
-    <//>`;
+    <//>
+    ${principals.length > 0 && html`
+      <${Card} title="Principals" hint="The tenants or end users that requests have named. Their load is part of that of their user.">
+        <${PagedTable} rows=${sorted(principals)} columns=${[
+          ['Principal', row => row.principal, 'key'],
+          ...USAGE_COLUMNS,
+          ['Collection', ({database, collection}) => name({database, name: collection}), 'key'],
+          ['User', row => row.user, 'key'],
+        ]} />
+      <//>`}`;
 }
 
 export function Usage({session}) {
