@@ -269,6 +269,15 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.12.0</version>
+        <configuration>
+          <java>
+            <includes><include>src/main/java/**/*.java</include><include>src/test/java/**/*.java</include></includes>
+            <googleJavaFormat><version>2.0.0</version></googleJavaFormat>
+          </java>
+        </configuration>
+      </plugin>
     </plugins>
   </build>
 
@@ -316,42 +325,6 @@
       <activation><property><name>it.test</name></property></activation>
       <properties><test.tags/></properties>
     </profile>
-    <!-- On JDK 25 or newer, javac runs inside Maven. Otherwise it is forked from a toolchain. -->
-    <profile>
-      <id>forked-compiler</id>
-      <activation><jdk>(,25)</jdk></activation>
-      <build>
-        <pluginManagement>
-          <plugins>
-            <plugin>
-              <artifactId>maven-compiler-plugin</artifactId>
-              <configuration>
-                <fork>true</fork>
-                <compilerArgs combine.children="append">
-                  <arg>-J-XX:TieredStopAtLevel=1</arg>
-                  <arg>-J-XX:+UseSerialGC</arg>
-                </compilerArgs>
-              </configuration>
-            </plugin>
-          </plugins>
-        </pluginManagement>
-        <plugins>
-          <!--
-            Not marked thread-safe, but it discovers the JDKs in this parent project, before any module starts.
-            .mvn/jvm.config silences the warning that Maven would print for every module.
-          -->
-          <plugin>
-            <artifactId>maven-toolchains-plugin</artifactId><version>3.3.0</version>
-            <executions>
-              <execution>
-                <goals><goal>select-jdk-toolchain</goal></goals>
-                <configuration><version>[25,)</version></configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
     <!-- Static analysis of the sources that the build compiles. `.ci/run analysis` applies it to all of them. -->
     <profile>
       <id>analysis</id>
@@ -371,17 +344,6 @@
                   <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
                 </annotationProcessorPaths>
                 <compilerArgs combine.children="append">
-                  <!-- For a forked javac. Maven's own JVM gets these from .mvn/jvm.config. -->
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
                   <arg>${lint.flags}</arg>
                   <arg>-Werror</arg>
                   <arg>-Xdoclint:reference,syntax,html</arg>
@@ -407,6 +369,7 @@
                 <configuration>
                   <rules>
                     <requireMavenVersion><version>[3.10.0,)</version></requireMavenVersion>
+                    <requireJavaVersion><version>[25,)</version></requireJavaVersion>
                     <banDuplicatePomDependencyVersions/>
                     <bannedDependencies>
                       <!-- These duplicate a library that is already used, or conflict with CONTRIBUTING.md. -->
@@ -478,24 +441,6 @@
                 <phase>process-classes</phase>
               </execution>
             </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <!-- google-java-format needs Maven itself on 25. -->
-    <profile>
-      <id>format</id>
-      <activation><jdk>[25,)</jdk></activation>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.12.0</version>
-            <configuration>
-              <java>
-                <includes><include>src/main/java/**/*.java</include><include>src/test/java/**/*.java</include></includes>
-                <googleJavaFormat><version>2.0.0</version></googleJavaFormat>
-              </java>
-            </configuration>
           </plugin>
         </plugins>
       </build>

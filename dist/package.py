@@ -172,8 +172,7 @@ def build_wheel(image, extra):
     name, tag = f"elanus_{extra}".rstrip("_"), wheel_tag(files)
     info = f"{name}-{WHEEL_VERSION}.dist-info"
     entries = {f"elanus/image/{file.relative_to(image)}": file for file in files}
-    # The wheels are installed next to an application's pymilvus. Up to 2.6.17 and 3.0.2, that needs orjson, which has no build for 3.15.
-    metadata = ["Metadata-Version: 2.1", f"Name: {name.replace('_', '-')}", f"Version: {WHEEL_VERSION}", "Requires-Python: >=3.14",
+    metadata = ["Metadata-Version: 2.1", f"Name: {name.replace('_', '-')}", f"Version: {WHEEL_VERSION}", "Requires-Python: >=3.15",
                 "License: Apache-2.0; see NOTICE for the bundled software"]
     if extra:
         metadata += [f"Summary: The {extra} extra of Elanus", f"Requires-Dist: elanus=={WHEEL_VERSION}"]

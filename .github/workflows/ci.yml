@@ -127,30 +127,6 @@ jobs:
       - name: The SIMD kernels and the indexes
         run: ELANUS_JAVA_HOME=$JAVA_HOME ./mvnw -B -ntp -Pfull -pl engine/index -am test
 
-  # Maven on an older JDK forks the compiler and the tests from a toolchain, which no other job does.
-  toolchain:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          persist-credentials: false
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          # The last one becomes the default.
-          java-version: |
-            25
-            17
-          cache: maven
-      - name: Install Maven 3.10, which the runner does not have
-        shell: bash
-        run: |
-          mkdir "$RUNNER_TEMP/maven"
-          curl -sSfL --retry 3 "$(awk '$1 == "maven" { print $NF }' dist/downloads.txt)" | tar -xz -C "$RUNNER_TEMP/maven" --strip-components=1
-          echo "$RUNNER_TEMP/maven/bin" >>"$GITHUB_PATH"
-      - run: mvn -B -ntp verify
-
   downloads:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04

@@ -35,33 +35,12 @@
 
   <build>
     <plugins>
-      <!-- Finds a JDK 25 when Maven itself runs on an older one. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.3.0</version>
-        <executions>
-          <execution>
-            <goals><goal>select-jdk-toolchain</goal></goals>
-            <configuration>
-              <version>[25,)</version>
-              <!-- Without a toolchain, exec:exec would start the java on the PATH rather than Maven's. -->
-              <useJdk>Never</useJdk>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.16.0</version>
-      </plugin>
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <version>3.8.1</version>
         <configuration>
-          <executable>java</executable>
+          <executable>${java.home}/bin/java</executable>
           <arguments>
             <!-- Optional flags: the first two suppress JVM warnings, and the third enables SIMD search. -->
             <argument>--enable-native-access=ALL-UNNAMED</argument>

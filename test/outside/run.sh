@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # Builds and runs external projects that embed Elanus, with an empty local Maven repository: the Java example, the tests
-# in application/, the projects of the Java guide with Maven 3.8.7, 3.9 and 3.10, and the Spring AI example and the tests in
-# spring/ on Spring Boot 3.5 and 4.
+# in application/, the projects of the Java guide, and the Spring AI example and the tests in spring/ on Spring Boot 3.5 and 4.
 # Arguments are passed to the Elanus build: -Dmaven.main.skip -Dprotoc.skip reuses what is already packaged.
 # OUTSIDE_REPOSITORY names a Maven repository to use instead, which saves the downloads of repeated runs.
 set -euo pipefail
@@ -30,16 +29,6 @@ save_block() {
     isInSection && $0 == fence { isInBlock = 1 }' "$home"/docs/guides/embedding-in-java.md >"$3"
 }
 
-# Sets `maven` to the program of version $1: the installed one, or else a download.
-provide_maven() {
-  maven=mvn
-  if [[ $(mvn -B --version 2>/dev/null) == *"Apache Maven $1"[!0-9]* ]]; then return; fi
-  (cd "$work" && outside org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy \
-    -Dartifact="org.apache.maven:apache-maven:$1:tar.gz:bin" -DoutputDirectory="$work") || fail "cannot download Maven $1"
-  tar -xzf "$work/apache-maven-$1-bin.tar.gz" -C "$work"
-  maven=$work/apache-maven-$1/bin/mvn
-}
-
 if [[ $* == *-Dmaven.main.skip* ]]; then set -- "$@" -Dshade.skip -Dmaven.jar.forceCreation=false; fi
 (cd "$home" && outside -T1 -Dmaven.test.skip "$@" -pl embedded/languages,embedded/spring-boot -am install) ||
   fail "the build failed"
@@ -53,20 +42,17 @@ MODELS=$home/test/testkit/src/main/resources/io/elanus/testkit/models PARQUET=$h
   fail "the tests of the shaded artifacts failed"
 
 sources=src/main/java/io/elanus/examples/spring
-for version in 3.8.7 3.9.16 3.10.3; do
-  provide_maven "$version"
-  app=$work/guide-junit-$version
-  save_block "Use it in JUnit tests" xml "$app/pom.xml"
-  save_block "Use it in JUnit tests" java "$app/src/test/java/NotesTest.java"
-  (cd "$app" && build "$maven" test) && passed 1 || fail "the guide's test did not pass with Maven $version"
+app=$work/guide-junit
+save_block "Use it in JUnit tests" xml "$app/pom.xml"
+save_block "Use it in JUnit tests" java "$app/src/test/java/NotesTest.java"
+(cd "$app" && build mvn test) && passed 1 || fail "the guide's test did not pass"
 
-  app=$work/guide-spring-$version
-  save_block "Use it with Spring AI" xml "$app/pom.xml"
-  save_block "Use it with Spring AI" java "$app/$sources/NotesApplication.java"
-  cp "$work/examples/spring-ai/$sources/WordCountModel.java" "$app/$sources"
-  (cd "$app" && build "$maven" spring-boot:run) && printed "Best match: the sea is deep" && [ -d "$app/elanus-data" ] ||
-    fail "the guide's Spring AI application failed with Maven $version"
-done
+app=$work/guide-spring
+save_block "Use it with Spring AI" xml "$app/pom.xml"
+save_block "Use it with Spring AI" java "$app/$sources/NotesApplication.java"
+cp "$work/examples/spring-ai/$sources/WordCountModel.java" "$app/$sources"
+(cd "$app" && build mvn spring-boot:run) && printed "Best match: the sea is deep" && [ -d "$app/elanus-data" ] ||
+  fail "the guide's Spring AI application failed"
 
 mkdir -p "$work/spring/$sources"
 cp "$work/examples/spring-ai/$sources/WordCountModel.java" "$work/spring/$sources"
