@@ -166,21 +166,28 @@ def wheel_tag(files):
     return f"py3-none-manylinux_2_{max([17, *minors])}_{MACHINE}"
 
 
-def build_wheel(image, extra):
+def metadata_of(name: str, summary: str) -> list[str]:
+    return ["Metadata-Version: 2.2", f"Name: {name}", f"Version: {WHEEL_VERSION}", f"Summary: {summary}", "Requires-Python: >=3.15",
+            "License: Apache-2.0; see NOTICE for the bundled software"]
+
+
+def core_metadata() -> list[str]:
+    return metadata_of("elanus", "A vector database for Milvus clients, with its own Java runtime")
+
+
+def build_wheel(image, extra, offered_extras=EXTRAS):
     """Packs the files of an extra, or all others and the Python package. The wheels install into the same directory."""
     files = [file for file in files_in(image) if extra == next((name for name in EXTRAS if image / "lib" / name in file.parents), "")]
     name, tag = f"elanus_{extra}".rstrip("_"), wheel_tag(files)
     info = f"{name}-{WHEEL_VERSION}.dist-info"
     entries = {f"elanus/image/{file.relative_to(image)}": file for file in files}
-    metadata = ["Metadata-Version: 2.1", f"Name: {name.replace('_', '-')}", f"Version: {WHEEL_VERSION}", "Requires-Python: >=3.15",
-                "License: Apache-2.0; see NOTICE for the bundled software"]
     if extra:
-        metadata += [f"Summary: The {extra} extra of Elanus", f"Requires-Dist: elanus=={WHEEL_VERSION}"]
+        metadata = [*metadata_of(f"elanus-{extra}", f"The {extra} extra of Elanus"), f"Requires-Dist: elanus=={WHEEL_VERSION}"]
         if extra == "cloud":  # They share libraries.
             metadata.append(f"Requires-Dist: elanus-cluster=={WHEEL_VERSION}")
     else:
-        metadata.append("Summary: A vector database for Milvus clients, with its own Java runtime")
-        for each in EXTRAS:
+        metadata = core_metadata()
+        for each in offered_extras:
             metadata += [f"Provides-Extra: {each}", f'Requires-Dist: elanus-{each}=={WHEEL_VERSION}; extra == "{each}"']
         entries |= {f"elanus/{file.name}": file for file in sorted((ROOT / "dist/python/elanus").iterdir()) if file.is_file()}
         entries[f"{info}/entry_points.txt"] = (b"[console_scripts]\nelanus = elanus.__main__:main\n"
@@ -228,6 +235,11 @@ def publish_to_maven(wheels):
 def main():
     image = OUT / f"elanus-{VERSION}-{PLATFORM}"
     build_image(image)
+    if "--core-wheel" in sys.argv:
+        # It offers no extras, because pip would look for their wheels in a public index, where the names are not ours.
+        print(build_wheel(image, "", offered_extras=()))
+        shutil.rmtree(image)
+        return
     if "--archive-only" not in sys.argv:
         say("wheels")
         publish_to_maven({extra: build_wheel(image, extra) for extra in ["", *EXTRAS]})

@@ -2,12 +2,16 @@
 # Makes a release for this platform in dist/target/release; CONTRIBUTING.md lists its files. Needs Python 3.15 or newer.
 #   --quick         omits the Maven artifacts that need JDK 25, whose Javadoc takes minutes
 #   --archive-only  omits the wheels and all Maven artifacts
-# Both reuse the existing build if it is current. The last line of the output is the path of the archive.
+#   --core-wheel    makes only the core wheel, for dist/build_backend.py
+# They reuse the existing build if it is current. The last line of the output is the path of the archive, or of that wheel.
 set -euo pipefail
 unset CDPATH
 cd "$(dirname "$0")/.."
 say() { echo "release: $1" >&2; }
-case "$*" in '' | --quick | --archive-only) ;; *) say "usage: dist/release.sh [--quick | --archive-only]"; exit 2 ;; esac
+case "$*" in
+  '' | --quick | --archive-only | --core-wheel) ;;
+  *) say "usage: dist/release.sh [--quick | --archive-only | --core-wheel]"; exit 2 ;;
+esac
 
 bin/elanus version >&2 # Builds the server if necessary.
 JAVA_HOME=$(bin/elanus java-home)

@@ -66,6 +66,17 @@ def test_the_smoke_test_of_the_release_workflow(release):
 
 def test_the_core_wheel_runs_the_five_lines_of_the_readme(release, installed, tmp_path):
     assert next(release.glob("elanus-*.whl")).stat().st_size <= 100_000_000
+    check_example_of_readme(installed, tmp_path)
+
+
+def test_pip_installs_the_current_commit_from_a_git_url(tmp_path):
+    programs = tmp_path / "venv/bin"
+    run(sys.executable, "-m", "venv", programs.parent)
+    run(programs / "pip", "install", "--no-compile", "-c", ROOT / "test/requirements/pymilvus-3.txt", "pymilvus", f"git+{ROOT.as_uri()}")
+    check_example_of_readme({"PATH": str(programs), "HOME": str(tmp_path)}, tmp_path)
+
+
+def check_example_of_readme(installed, tmp_path):
     readme = (ROOT / "README.md").read_text()
     example, output = re.search(r"```python\n(import elanus.*?)```\s*```text\n(.*?)```", readme, re.DOTALL).groups()
     assert len(example.splitlines()) == 5
