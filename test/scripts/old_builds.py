@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from write_data_directory import ROOT as LOGIN
-from write_data_directory import RecordingServer, write_catalog, write_history, write_scalars, write_vectors
+from write_data_directory import SETTINGS, RecordingServer, write_catalog, write_history, write_scalars, write_vectors
 
 from harness import ELANUS, ROOT, CallFailed, Failure
 from harness.cli import new_parser, run_script
@@ -22,6 +22,7 @@ from harness.process import Workspace, wait_for
 
 COMMITS = {1: "1947a9e55", 3: "72f11d8fa", 4: "25c2e0ada", 7: "9680c84e4"}
 FIRST_UNCONVERTED = 7
+WITHOUT_RECALL_TARGET = COMMITS[1], COMMITS[3]
 CASES = ["1:directory", "3:directory", "4:directory", "7:directory", "4:object", "4:kafka", "7:object", "7:kafka"]
 Reads = list[dict[str, Any]]
 
@@ -47,7 +48,8 @@ class Deployment(RecordingServer):
     def __init__(self, launcher: Path | str, directory: Path, shape: str) -> None:
         directory.mkdir(exist_ok=True)
         options = {} if shape == "directory" else {"mode": "cluster", "arguments": ["--nodes=1", f"--set=mq.type={shape}"]}
-        super().__init__(launcher, directory, **options)
+        unknown = {"elanus.search.recall"} if any(commit in Path(launcher).parts for commit in WITHOUT_RECALL_TARGET) else set()
+        super().__init__(launcher, directory, {key: value for key, value in SETTINGS.items() if key not in unknown}, **options)
 
     def put_object(self, name: str, content: bytes) -> None:
         if self.mode == "standalone":

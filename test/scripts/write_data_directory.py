@@ -59,8 +59,8 @@ VECTORS = {
 class RecordingServer(Server):
     """A standalone server, and the reads that were recorded from it."""
 
-    def __init__(self, launcher, directory, **options):
-        super().__init__(directory / "data", directory / "server.log", [f"{key}={value}" for key, value in SETTINGS.items()],
+    def __init__(self, launcher, directory, settings=SETTINGS, **options):
+        super().__init__(directory / "data", directory / "server.log", [f"{key}={value}" for key, value in settings.items()],
                          launcher=launcher, **options)
         self.reads = []
 
