@@ -95,8 +95,8 @@ def elanus(args: argparse.Namespace, texts: list[str], directory: Path) -> Itera
             body = {"collectionName": NAME, "data": [text], "limit": LIMIT, "searchParams": {"params": params}}
             return {hit["id"] for hit in post(connection, "/v2/vectordb/entities/search", body)["data"]}
 
-        def segment_bytes() -> int:
-            return sum(segment.mem_size for segment in client.list_loaded_segments(NAME))
+        def segment_bytes() -> float:
+            return sum(server.metric("elanus_memory_reserved_bytes", "segments"))
 
         search("first", False, False)
         before, started = segment_bytes(), time.monotonic()
