@@ -442,6 +442,25 @@ class RowPolicyIT {
   }
 
   @Test
+  void anImportThatCouldReplaceRowsNeedsTheUpsertPrivilege() throws Exception {
+    create("loading", "true");
+    ok(ROOT, "users/create", "'userName':'loader','password':'loader-secret'");
+    ok(ROOT, "roles/create", "'roleName':'loader'");
+    ok(ROOT, "users/grant_role", "'userName':'loader','roleName':'loader'");
+    String grant = "'roleName':'loader','dbName':'default','collectionName':'loading','privilege':";
+    for (String privilege : List.of("'Import'", "'SkipRLS'")) {
+      ok(ROOT, "roles/grant_privilege_v2", grant + privilege);
+    }
+    String job = "'collectionName':'loading','files':[['a.json']],'options':{'skip_rls':'true'}";
+
+    assertThat(post("loader:loader-secret", "jobs/import/create", job).toString())
+        .contains("requires the Upsert privilege");
+
+    ok(ROOT, "roles/grant_privilege_v2", grant + "'Upsert'");
+    ok("loader:loader-secret", "jobs/import/create", job);
+  }
+
+  @Test
   void writesContinueDuringAnImportAndCannotRemoveItsRows() throws Exception {
     create("importing", "true");
     allow("importing", "p", "'insert','upsert','delete'", OWN, OWN);

@@ -150,6 +150,10 @@ final class ImportDdl {
       throw DbException.invalid(
           "a job with auto_commit=false can replace rows, so it requires the Upsert privilege");
     }
+    if (!mayReplace && RowSecurity.of(meta).isEnabled()) {
+      throw DbException.invalid(
+          "a job under row policies can replace rows, so it requires the Upsert privilege");
+    }
     return options;
   }
 
