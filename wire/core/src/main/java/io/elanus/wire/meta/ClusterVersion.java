@@ -39,6 +39,13 @@ public final class ClusterVersion {
   /// From this version on, every process lists and cancels its running requests.
   public static final int RUNNING_REQUESTS = 14;
 
+  /// From this version on, every proxy limits the rates of principals.
+  public static final int PRINCIPAL_RATES = 14;
+
+  /// From this version on, an import job under row policies commits through the WAL, where it
+  /// conflicts with the writes whose keys were checked before.
+  public static final int IMPORT_CONFLICTS = 14;
+
   public static final int LATEST = 14;
 
   /// The version to which tests upgrade. It has the formats of [#LATEST], and its number is so high

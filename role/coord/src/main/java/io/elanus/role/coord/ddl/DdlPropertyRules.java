@@ -59,7 +59,7 @@ final class DdlPropertyRules {
     for (String key : RateClass.PRINCIPAL_KEYS) {
       if (set.containsKey(key)) {
         ClusterVersion.require(
-            ClusterVersion.RUNNING_REQUESTS, clusterVersion, "the property " + key);
+            ClusterVersion.PRINCIPAL_RATES, clusterVersion, "the property " + key);
       }
     }
   }

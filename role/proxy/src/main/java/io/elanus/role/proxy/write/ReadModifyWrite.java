@@ -169,7 +169,7 @@ final class ReadModifyWrite {
     // A new timestamp then covers those that have finished since the one of the attempt.
     return deps.retry()
         .onRoutingError(
-            context, () -> shardReader.version().allows(context, ClusterVersion.RUNNING_REQUESTS))
+            context, () -> shardReader.version().allows(context, ClusterVersion.IMPORT_CONFLICTS))
         .thenCompose(coversJobs ->
             coversJobs
                 ? CompletableFuture.completedFuture(guarantee)
