@@ -210,6 +210,14 @@ def test_a_detected_title_is_reported_and_can_be_kept(server, tmp_path):
     assert server.json(*command, "--skip-lines", "0", "--header", "no", "--fill-short-rows")["rows"] == 3
 
 
+def test_a_short_row_does_not_turn_a_title_into_the_header(server, tmp_path):
+    file = tmp_path / "titled.csv"
+    file.write_text("Sightings;;\nid;text;count\n1;a red kite;3\n2;a barn owl\n3;a heron;1\n")
+    command = ["import", file, "--collection", "short", "--model", "none", "--dry-run"]
+    assert re.search(r"titled.csv\D+4\b.*--fill-short-rows", server.run(*command, status=1).stderr)
+    assert server.json(*command, "--fill-short-rows")["rows"] == 3
+
+
 def test_keywords_cover_all_text_and_no_command_is_a_dead_end(server, tmp_path):
     countries = [{"name": "Namibia", "region": "Sub-Saharan Africa", "cities": ["Windhoek"], "shape": b"\xff\x01", "area": float("nan")},
                  {"name": "Peru", "region": None, "cities": [], "shape": b"ok", "area": 1.3}]

@@ -44,12 +44,19 @@ final class CsvPreamble {
       if (rows.size() > 1
           && first.size() > 1
           && !isTitle(filled(first), fullest)
-          && rows.stream().allMatch(row -> row.size() == first.size() || filled(row) == 0)) {
+          && isTable(rows)) {
         return isPreamble(lines.subList(0, i), rows, format) ? i : 0;
       }
       titles += COMMENT.test(line) ? 0 : 1;
     }
     return 0;
+  }
+
+  /// A few rows of another length are faults of the table, which are reported with their lines.
+  private static boolean isTable(List<List<String>> rows) {
+    int width = rows.getFirst().size();
+    long uneven = rows.stream().filter(row -> row.size() != width && filled(row) > 0).count();
+    return 4 * uneven <= rows.size();
   }
 
   private static long filled(List<String> cells) {

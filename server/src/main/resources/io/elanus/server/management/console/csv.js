@@ -62,9 +62,11 @@ function preambleLines(lines, options) {
   for (let i = 0, titles = 0; i < lines.length && i <= MAX_COMMENT_LINES && titles <= MAX_TITLE_LINES; i++) {
     if (lines[i].trim() === '') continue;
     const format = formatOf(lines[i], options), rows = probe(lines.slice(i), format), sizes = rows.map(row => filled(row).length);
+    // A few rows of another length are faults of the table, which are reported with their lines.
+    const uneven = rows.filter((row, j) => row.length !== rows[0].length && sizes[j] > 0).length;
     // A spreadsheet pads a title with delimiters.
     if (rows.length > 1 && rows[0].length > 1 && !isTitle(sizes[0], Math.max(...sizes))
-      && rows.every((row, j) => row.length === rows[0].length || sizes[j] === 0)) return isPreamble(lines.slice(0, i), rows, format) ? i : 0;
+      && 4 * uneven <= rows.length) return isPreamble(lines.slice(0, i), rows, format) ? i : 0;
     if (!COMMENT.test(lines[i])) titles++;
   }
   return 0;
