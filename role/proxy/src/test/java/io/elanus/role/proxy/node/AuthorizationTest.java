@@ -86,6 +86,7 @@ final class AuthorizationTest {
           "describeModel",
           "hasCollection",
           "importStatus",
+          "requests",
           "listCollections",
           "listDatabases",
           "listModels",
