@@ -44,7 +44,7 @@ final class CsvPreamble {
       if (rows.size() > 1
           && first.size() > 1
           && !isTitle(filled(first), fullest)
-          && isTable(rows)) {
+          && isTable(rows, COMMENT.test(line))) {
         return isPreamble(lines.subList(0, i), rows, format) ? i : 0;
       }
       titles += COMMENT.test(line) ? 0 : 1;
@@ -52,11 +52,12 @@ final class CsvPreamble {
     return 0;
   }
 
-  /// A few rows of another length are faults of the table, which are reported with their lines.
-  private static boolean isTable(List<List<String>> rows) {
+  /// A few rows of another length are faults of the table, which are reported with their lines. A
+  /// line that looks like a comment is a header only if all rows fit it.
+  private static boolean isTable(List<List<String>> rows, boolean startsWithComment) {
     int width = rows.getFirst().size();
     long uneven = rows.stream().filter(row -> row.size() != width && filled(row) > 0).count();
-    return 4 * uneven <= rows.size();
+    return 4 * uneven <= (startsWithComment ? 0 : rows.size());
   }
 
   private static long filled(List<String> cells) {

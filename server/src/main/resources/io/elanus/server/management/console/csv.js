@@ -63,10 +63,11 @@ function preambleLines(lines, options) {
     if (lines[i].trim() === '') continue;
     const format = formatOf(lines[i], options), rows = probe(lines.slice(i), format), sizes = rows.map(row => filled(row).length);
     // A few rows of another length are faults of the table, which are reported with their lines.
+    // A line that looks like a comment is a header only if all rows fit it.
     const uneven = rows.filter((row, j) => row.length !== rows[0].length && sizes[j] > 0).length;
     // A spreadsheet pads a title with delimiters.
     if (rows.length > 1 && rows[0].length > 1 && !isTitle(sizes[0], Math.max(...sizes))
-      && 4 * uneven <= rows.length) return isPreamble(lines.slice(0, i), rows, format) ? i : 0;
+      && 4 * uneven <= (COMMENT.test(lines[i]) ? 0 : rows.length)) return isPreamble(lines.slice(0, i), rows, format) ? i : 0;
     if (!COMMENT.test(lines[i])) titles++;
   }
   return 0;
