@@ -205,6 +205,9 @@ public final class InternalServer {
     }
 
     private CallContext metered(CallContext context) {
+      if (cpu == null && principal == null) {
+        return context;
+      }
       // A copy, because the calls without a user share one caller.
       Caller caller =
           context.caller().equals(Caller.NONE) ? Caller.NONE.unbound() : context.caller();
