@@ -40,23 +40,23 @@ function Report({total, collections, users, principals, unreachable, order, sess
     <${Card} title="Collections" hint="The busiest and the largest${session.admin ? '' : ' of those on which you have a privilege'}.
         Rows and sizes are those of flushed segments, so they omit the newest rows and include deleted ones.">
       <${PagedTable} rows=${sorted(collections)} empty="No collection${visible} has recent requests or flushed rows." columns=${[
-        ['Collection', name, 'key'],
+        ['Collection', name, 'key short'],
         ...USAGE_COLUMNS,
         ['Rows', row => number(row.rows), 'number'],
         ['Size', row => bytes(row.bytes), 'number'],
       ]} />
     <//>
     <${Card} title="Users" hint=${!session.admin && 'Other users are listed only if you have the privilege SelectUser on them.'}>
-      <${PagedTable} rows=${sorted(users)} columns=${[['User', row => row.user, 'key'], ...USAGE_COLUMNS]}
+      <${PagedTable} rows=${sorted(users)} columns=${[['User', row => row.user, 'key short'], ...USAGE_COLUMNS]}
                      empty=${session.user ? `No user${visible} has recent requests.` : 'Requests have no users, because authorization is disabled.'} />
     <//>
     ${principals.length > 0 && html`
       <${Card} title="Principals" hint="The tenants or end users that requests have named. Their load is part of that of their user.">
         <${PagedTable} rows=${sorted(principals)} columns=${[
-          ['Principal', row => row.principal, 'key'],
+          ['Principal', row => row.principal, 'key short'],
           ...USAGE_COLUMNS,
-          ['Collection', ({database, collection}) => name({database, name: collection}), 'key'],
-          ['User', row => row.user, 'key'],
+          ['Collection', ({database, collection}) => name({database, name: collection}), 'key short'],
+          ['User', row => row.user, 'key short'],
         ]} />
       <//>`}`;
 }
