@@ -1,7 +1,6 @@
 package io.elanus.wire.access;
 
-import java.util.List;
-import java.util.stream.Stream;
+import io.elanus.wire.meta.RowSecurity;
 
 /// A class of operations that share a rate limit, corresponding to Milvus's `RateType`.
 public enum RateClass {
@@ -20,10 +19,6 @@ public enum RateClass {
   DQL_SEARCH(
       "DQLSearch", Kind.READ, "database.force.deny.reading", "collection.searchRate.max.vps"),
   DQL_QUERY("DQLQuery", Kind.READ, "database.force.deny.reading", "collection.queryRate.max.qps");
-
-  /// Every [#principalProperty].
-  public static final List<String> PRINCIPAL_KEYS =
-      Stream.of(values()).map(RateClass::principalProperty).filter(key -> !key.isEmpty()).toList();
 
   /// The category that determines which force-deny switches apply.
   public enum Kind {
@@ -46,11 +41,8 @@ public enum RateClass {
     this.kind = kind;
     this.denyProperty = denyProperty;
     this.rateProperty = rateProperty;
-    // An import job has no principal.
-    this.principalProperty =
-        wireName.equals("DMLBulkLoad")
-            ? ""
-            : rateProperty.replace("collection.", "elanus.principal.");
+    String key = rateProperty.replace("collection.", "elanus.principal.");
+    this.principalProperty = RowSecurity.RATE_KEYS.contains(key) ? key : "";
   }
 
   /// Returns the factor from a configured rate to request cost. Write rates are configured in MiB

@@ -1,7 +1,6 @@
 package io.elanus.wire.meta;
 
 import io.elanus.base.schema.PropertyKeys;
-import io.elanus.wire.access.RateClass;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -40,7 +39,7 @@ public final class OptionKeys {
                         PropertyKeys.FUZZINESS,
                         PropertyKeys.PREFIX,
                         RowSecurity.PRINCIPAL_IS_USER),
-                    Stream.concat(WritePolicy.KEYS.stream(), RateClass.PRINCIPAL_KEYS.stream()))
+                    Stream.concat(WritePolicy.KEYS.stream(), RowSecurity.RATE_KEYS.stream()))
                 .toList();
         // IndexParamsResolver tells where the recall target belongs.
         case INDEX ->

@@ -15,6 +15,15 @@ public record RowSecurity(boolean isEnabled, boolean isForced, boolean principal
   public static final String ENABLED = "rls.enabled";
   public static final String FORCE = "rls.force";
   public static final String PRINCIPAL_IS_USER = "elanus.rls.principalIsUser";
+
+  /// The properties that limit the rates of each principal. An import job has no principal.
+  public static final List<String> RATE_KEYS =
+      List.of(
+          "elanus.principal.insertRate.max.mb",
+          "elanus.principal.deleteRate.max.mb",
+          "elanus.principal.searchRate.max.vps",
+          "elanus.principal.queryRate.max.qps");
+
   public static final List<String> KEYS = List.of(ENABLED, FORCE, PRINCIPAL_IS_USER);
 
   /// Reads the properties of a collection.

@@ -7,10 +7,10 @@ import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.role.coord.catalog.CatalogErrors;
-import io.elanus.wire.access.RateClass;
 import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.RowSecurity;
 import io.elanus.wire.meta.WarmupPolicy;
 import java.util.List;
 import java.util.Locale;
@@ -56,7 +56,7 @@ final class DdlPropertyRules {
         ClusterVersion.require(ClusterVersion.TYPOS, clusterVersion, "the property " + key);
       }
     }
-    for (String key : RateClass.PRINCIPAL_KEYS) {
+    for (String key : RowSecurity.RATE_KEYS) {
       if (set.containsKey(key)) {
         ClusterVersion.require(
             ClusterVersion.PRINCIPAL_RATES, clusterVersion, "the property " + key);

@@ -5,7 +5,6 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.context.ClusterVersionStore;
-import io.elanus.wire.access.RateClass;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.ClusterVersion;
@@ -57,7 +56,7 @@ record RowPolicyDdl(Catalog catalog, ClusterVersionStore version) {
 
   /// Rejects a tag that would only seem to limit the rate of its principal.
   private static void checkRateTag(CollectionMeta meta, String key, String json) {
-    if (RateClass.PRINCIPAL_KEYS.contains(key)) {
+    if (RowSecurity.RATE_KEYS.contains(key)) {
       if (Doubles.tryParse(json.strip()) == null) {
         throw DbException.invalid("the tag " + key + " must be a number");
       }

@@ -111,7 +111,7 @@ public final class UnsupportedOptionValidator {
 
   private static Set<String> withRateKeys(String... others) {
     Set<String> keys = keysOf(RateClass::rateProperty, others);
-    keys.addAll(RateClass.PRINCIPAL_KEYS);
+    keys.addAll(RowSecurity.RATE_KEYS);
     return keys;
   }
 
