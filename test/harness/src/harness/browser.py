@@ -125,7 +125,7 @@ def search(page: Page, query: str) -> None:
 def choose_file(page: Page, name: str, content: str | bytes) -> Locator:
     """Chooses a file in the dialog that adds one, which it opens if necessary, and returns the dialog."""
     dialog = page.get_by_role("dialog")
-    if dialog.count() == 0:
+    if page.locator("dialog[open]:not(.login)").count() == 0:  # The login may still be open.
         press(page, "Add a file")
     content = content.encode() if isinstance(content, str) else content
     dialog.locator("[type=file]").set_input_files({"name": name, "mimeType": "text/plain", "buffer": content})
