@@ -293,7 +293,7 @@ def test_a_synchronization_removes_a_row_whose_key_has_a_separator(server, tmp_p
 
 
 def test_an_appended_list_of_large_integers_is_not_rounded(server, tmp_path):
-    command = "import", tmp_path / "a.jsonl", "--collection", "counts"
+    command = "import", tmp_path / "a.jsonl", "--collection", "integers"
     (tmp_path / "a.jsonl").write_text(json.dumps({"id": 1, "x": [0.5] * 16}))
     assert "rounded to 32-bit floats" in server.run(*command).stderr
     (tmp_path / "a.jsonl").write_text(json.dumps({"id": 2, "x": [2**24 + 1] * 16}))
