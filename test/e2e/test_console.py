@@ -1184,7 +1184,6 @@ def test_a_problem_of_the_server_is_shown(page: Page, cinema: Server) -> None:
     page.unroute_all(behavior="wait")
 
 
-@pytest.mark.long
 def test_a_file_in_the_place_of_the_segments_is_named(page: Page, tmp_path: Path) -> None:
     with standalone_for(page, tmp_path) as server:
         server.put_object("segments", b"")
