@@ -73,9 +73,17 @@ install_kafka() {
 }
 
 install_validators() {
-  if ! { command -v actionlint && command -v helm && command -v docker-compose; } >/dev/null; then
-    need micromamba "install it, or actionlint, helm and docker-compose another way"
-    micromamba create -q -y -p "$work/conda" -c conda-forge actionlint kubernetes-helm docker-compose
+  if ! { command -v actionlint && command -v helm && command -v docker-compose && command -v shellcheck; } >/dev/null; then
+    need micromamba "install it, or actionlint, helm, docker-compose and shellcheck another way"
+    micromamba create -q -y -p "$work/conda" -c conda-forge actionlint kubernetes-helm docker-compose shellcheck
+  fi
+}
+
+install_oxlint() {
+  local version=1.101.0
+  if [ "$("$work/oxlint/node_modules/.bin/oxlint" --version 2>/dev/null)" != "Version: $version" ]; then
+    need npm
+    npm install --prefix "$work/oxlint" --loglevel=error --no-audit --no-fund --ignore-scripts "oxlint@$version"
   fi
 }
 

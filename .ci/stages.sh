@@ -90,18 +90,22 @@ stage_install() {
   pids+=($!)
   install_s3_server &
   pids+=($!)
-  { install_validators; install_model; } &
+  { install_validators; install_oxlint; install_model; } &
   pids+=($!)
   install_python checks pymilvus-2 pymilvus-3 milvus-cli
   for pid in "${pids[@]}"; do wait "$pid"; done
 }
 
-## Python lint, links in the pages, workflows, Java format and size limits
+## Lint of Python, JavaScript and scripts; Python types; links in the pages, workflows, Java format and size limits
 stage_lint() {
   use_lowest_priority
   install_validators
+  install_oxlint
   install_python checks
   "$work/checks/bin/ruff" check --no-cache
+  "$work/checks/bin/ty" check
+  "$work/oxlint/node_modules/.bin/oxlint" -c config/oxlint.jsonc --ignore-pattern '**/console/lib/' # Third-party libraries.
+  .ci/check-scripts
   "$work/checks/bin/python" test/docs/check_pages.py
   actionlint .github/workflows/*.yml
   diff <(compgen -A function stage_ | sed 's/^stage_//' | sort) <(.ci/run --long --list | sort) ||
