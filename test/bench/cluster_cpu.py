@@ -1,16 +1,15 @@
-"""Compares the CPU cost of a running cluster, stores included, with that of a standalone server, in one run.
+"""Compares the CPU cost of a local cluster, stores included, with that of a standalone server, in one run.
 
-    python test/bench/cluster_cpu.py --uri URI --pid PID cost bin/elanus
-    python test/bench/cluster_cpu.py --uri URI --pid PID scale
+    python test/bench/cluster_cpu.py cost|scale
 
-`cost` starts a standalone server and alternates between the two. It reports the CPU time per search (HNSW, 768
+`cost` alternates between `elanus cluster` and a standalone server. It reports the CPU time per search (HNSW, 768
 dimensions, top 10) and per inserted row (500 rows per call, not loaded), with and without the flush. Idle time is
 subtracted, and the JIT compiler's threads are not counted.
 
-`scale` needs a cluster with two QueryNodes. It pins each to a core, and compares the throughput of one and of both on
+`scale` starts a cluster with two QueryNodes. It pins each to a core, and compares the throughput of one and of both on
 exhaustive searches. `other_cores` shows what the client and the JIT compilers took from them.
 
-Needs Linux, pymilvus and numpy. The cluster must run on this machine and have no other load.
+Needs Linux, pymilvus, numpy, and the stores of `elanus cluster`.
 """
 import contextlib
 import itertools
@@ -27,8 +26,10 @@ from pymilvus import DataType, MilvusClient
 from pymilvus.client.types import ResourceGroupConfig
 from pymilvus.grpc_gen import common_pb2, milvus_pb2, milvus_pb2_grpc, schema_pb2
 
+from harness import ELANUS
 from harness.bench.server import disable_recall_target, running_server
 from harness.cli import new_parser, report
+from harness.server import Server
 from harness.usage import machine_cpu_seconds, process_tree, thread_cpu_ns
 
 DIM, TOP_K, ROWS_PER_CALL, TIMEOUT_S = 768, 10, 500, 120
@@ -216,45 +217,39 @@ def throughput(cluster, nodes, args):
 def scale(cluster, args):
     nodes = [pid for pid, program in cluster.programs.items() if program == "querynode"]
     cores = sorted(os.sched_getaffinity(0))
-    if len(nodes) != 2 or len(cores) < 2:
-        raise SystemExit(f"Needs two QueryNodes and two cores, found {len(nodes)} and {len(cores)}")
+    if len(cores) < 2:
+        raise SystemExit("Needs two cores")
     cluster.create(NAME)
     for partition in (f"p{i}" for i in range(8)):  # Compaction does not merge the segments of different partitions.
         cluster.client.create_partition(NAME, partition)
         cluster.insert([insert_request(NAME, partition)] * (args.rows // 8 // ROWS_PER_CALL))
     cluster.index("FLAT")
-    try:
-        for pid, core in zip(nodes, cores):
-            pin(pid, {core})
-        one, two = (throughput(cluster, count, args) for count in (1, 2))
-    finally:
-        for pid in nodes:
-            pin(pid, cores)
+    for pid, core in zip(nodes, cores):
+        pin(pid, {core})
+    one, two = (throughput(cluster, count, args) for count in (1, 2))
     report("scale", ratio=two / one)
 
 
 def main():
     parser = new_parser(__doc__)
-    parser.add_argument("--uri", default="http://127.0.0.1:19530", help="a proxy of the cluster")
-    parser.add_argument("--pid", type=int, action="append", required=True,
-                        help="a process of the cluster or of its stores, with its descendants; can be repeated")
+    parser.add_argument("--launcher", default=ELANUS)
     modes = parser.add_subparsers(required=True)
     mode = modes.add_parser("cost")
-    mode.set_defaults(run=cost)
-    mode.add_argument("launcher")
+    mode.set_defaults(run=cost, query_nodes=1)
     mode.add_argument("--rows", type=int, default=5000, help="rows that are searched")
     mode.add_argument("--warmup", type=int, default=50_000, help="searches that are discarded; a tenth as many inserts")
     mode.add_argument("--rounds", type=int, default=9)
     mode = modes.add_parser("scale")
-    mode.set_defaults(run=scale)
+    mode.set_defaults(run=scale, query_nodes=2)
     mode.add_argument("--rows", type=int, default=128_000, help="enough for the scans to outweigh the other processes")
     mode.add_argument("--warmup", type=float, default=20, help="seconds of searches before each measurement")
     mode.add_argument("--seconds", type=float, default=15, help="duration of each measurement")
     mode.add_argument("--replicas", type=int, choices=(1, 2), default=1, help="replicas on the two QueryNodes")
     args = parser.parse_args()
-    cluster = Deployment(args.uri, args.pid)
-    args.run(cluster, args)
-    cluster.client.drop_collection(NAME)
+    with (tempfile.TemporaryDirectory() as directory,
+          Server(f"{directory}/data", f"{directory}/log", mode="cluster", launcher=args.launcher,
+                 arguments=["--querynodes", args.query_nodes]) as server):
+        args.run(Deployment(server.uri, server.pids()), args)
 
 
 if __name__ == "__main__":

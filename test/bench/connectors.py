@@ -6,7 +6,7 @@
 
 DATA is written by make_sentences.py or embed_data.py. The rows are flushed once, and then indexed for each application
 in turn. Prints one line of JSON per application, filter and limit. Exits with 1 if a search fails or a recall is below
-0.95. Needs Linux, numpy and pymilvus.
+--min-recall. Needs Linux, numpy and pymilvus.
 """
 import contextlib
 import functools
@@ -29,7 +29,7 @@ from harness.process import wait_for
 from harness.usage import cpu_seconds
 from warm import batches, measure, recall_with_ties
 
-NAME, LIMITS, MIN_RECALL = "connectors", (4, 20), 0.95
+NAME, LIMITS = "connectors", (4, 20)
 
 
 class Application(NamedTuple):
@@ -143,6 +143,7 @@ def parse_args():
     parser.add_argument("--applications", nargs="+", choices=APPLICATIONS, default=list(APPLICATIONS))
     parser.add_argument("--filter-percent", type=int, nargs="+", default=[100], help="shares of matching rows; 100 sends no filter")
     parser.add_argument("--target", type=float, help="the collection's recall target on Elanus; 0 takes the parameters literally")
+    parser.add_argument("--min-recall", type=float, default=0.95, help="0 also accepts a search that fails")
     parser.add_argument("--warmup-seconds", type=float, default=0, help="time of unmeasured searches before each measurement")
     parser.add_argument("--restart", action="store_true", help="measure each index again after a restart, without a warm-up")
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting of the server")
@@ -160,8 +161,8 @@ def main():
         benchmark.insert()
         recalls = [recall for name in args.applications for recall in benchmark.run(name)]
         benchmark.client.drop_collection(NAME)
-    report("summary", passed=sum(recall >= MIN_RECALL for recall in recalls), total=len(recalls))
-    sys.exit(min(recalls) < MIN_RECALL)
+    report("summary", passed=sum(recall >= args.min_recall for recall in recalls), total=len(recalls))
+    sys.exit(min(recalls) < args.min_recall)
 
 
 if __name__ == "__main__":

@@ -4,6 +4,7 @@
     python test/bench/suite.py [WORKLOAD...] --data DIRECTORY
 
 Without a workload, it runs all of them. A workload's results are replaced only if all of its commands have succeeded.
+Run it from the root of the repository, and then pages.py, which makes the tables and the chart from the results.
 docs/benchmarks/reproducing.md describes the data and the peers. Needs an otherwise idle Linux machine.
 """
 import json
@@ -47,7 +48,8 @@ def run_driver(command: str, values: dict[str, list[str]]) -> list[dict[str, Any
         arguments += [os.path.join(value, rest) if rest else value for value in values[name]] if name in values else [word]
     print("==", command, flush=True)
     measurements = []
-    with subprocess.Popen([sys.executable, DRIVERS / driver, *arguments], stdout=subprocess.PIPE, text=True) as process:
+    interpreter = [sys.executable] if driver.endswith(".py") else []
+    with subprocess.Popen([*interpreter, DRIVERS / driver, *arguments], stdout=subprocess.PIPE, text=True) as process:
         for line in process.stdout or ():
             print(line, end="", flush=True)
             if line.startswith("{") and (measurement := json.loads(line)).pop("launcher", None) not in values["BASELINE"]:

@@ -98,7 +98,7 @@ def main():
     parser = new_parser(__doc__)
     parser.add_argument("launcher")
     parser.add_argument("--data", type=Path, required=True, help="directory with base.npy and queries.npy")
-    parser.add_argument("--postgres", type=Path, help="directory with initdb and pg_ctl")
+    parser.add_argument("--postgres", type=Path, default=os.environ.get("PG_BIN"), help="directory with pg_ctl; default: $PG_BIN")
     parser.add_argument("--systems", nargs="+", default=["autoindex", "hnsw", "zvec", "pgvector"])
     parser.add_argument("--efs", type=int, nargs="+", default=[16, 48, 160])
     parser.add_argument("--clients", type=int, default=4)
