@@ -282,7 +282,7 @@ def main() -> None:
                     feature.grpc(0)  # Otherwise the first interface would pay for what the server builds on demand.
                 elif not is_warm_up:
                     server.await_idle()
-                for interface, call in zip(INTERFACES[:2] if is_warm_up else INTERFACES, feature):
+                for interface, call in zip(INTERFACES[:2] if is_warm_up else INTERFACES, feature[:3]):
                     if call and (figures := measure(server, call, feature.prepare, numbers, args.seconds)) and not is_warm_up:
                         results[name, interface, rows] = figures
                         report(name, interface=interface, rows=rows, **figures)
