@@ -1,5 +1,4 @@
-/// Index benchmarks that need no server: [VectorIndexBench] for vector indexes and [FilterBench]
-/// for scalar indexes. Each measures its baseline in the same run.
+/// [VectorIndexBench] measures vector indexes without a server, and its baseline in the same run.
 @NullMarked
 package io.elanus.bench.index;
 

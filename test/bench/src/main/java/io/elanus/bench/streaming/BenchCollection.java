@@ -11,17 +11,10 @@ import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.api.QueryRequest;
 import io.elanus.role.proxy.api.QueryResponse;
 import io.elanus.role.proxy.api.ReadTarget;
-import io.elanus.role.proxy.api.SearchRequest;
-import io.elanus.role.proxy.api.SearchResponse;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.role.proxy.api.WriteResponse;
-import io.elanus.wire.service.DataCoordService.IndexStatus;
 import io.elanus.wire.service.DdlRequest;
-import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryCoordService.LoadState;
-import io.elanus.wire.service.QueryCoordService.LoadedSegment;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -34,30 +27,24 @@ import java.util.concurrent.CompletableFuture;
 final class BenchCollection {
   static final String DB = "default";
 
-  /// The default vector dimension.
+  /// The vector dimension.
   static final int DIM = 4;
 
   private static final Map<String, String> FLAT = Map.of("index_type", "FLAT", "metric_type", "L2");
 
   private final BenchCluster cluster;
   private final String name;
-  private final int dim;
 
-  private BenchCollection(BenchCluster cluster, String name, int dim) {
+  private BenchCollection(BenchCluster cluster, String name) {
     this.cluster = cluster;
     this.name = name;
-    this.dim = dim;
   }
 
   static DdlRequest createRequest(String name) {
-    return createRequest(name, DIM);
-  }
-
-  private static DdlRequest createRequest(String name, int dim) {
     FieldSchema key =
         FieldSchema.of(0, "id", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY);
     FieldSchema vector =
-        FieldSchema.of(0, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "" + dim));
+        FieldSchema.of(0, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "" + DIM));
     return new DdlRequest.CreateCollection(
         DB,
         new CollectionSchema(
@@ -67,20 +54,13 @@ final class BenchCollection {
         new DdlRequest.CreateCollection.Options(ConsistencyLevel.BOUNDED, Map.of()));
   }
 
-  /// Creates and loads a collection with the default dimension and a FLAT index.
+  /// Creates and loads a collection with a FLAT index.
   static BenchCollection createAndLoad(BenchCluster cluster, String name)
       throws InterruptedException {
-    return createAndLoad(cluster, name, DIM, FLAT);
-  }
-
-  /// Creates and loads a collection with the given dimension and index parameters.
-  static BenchCollection createAndLoad(
-      BenchCluster cluster, String name, int dim, Map<String, String> params)
-      throws InterruptedException {
-    cluster.proxy().ddl(cluster.context(), createRequest(name, dim)).join();
+    cluster.proxy().ddl(cluster.context(), createRequest(name)).join();
     cluster
         .proxy()
-        .ddl(cluster.context(), new DdlRequest.CreateIndex(DB, name, "v", "i", params, params))
+        .ddl(cluster.context(), new DdlRequest.CreateIndex(DB, name, "v", "i", FLAT, FLAT))
         .join();
     cluster
         .proxy()
@@ -93,13 +73,13 @@ final class BenchCollection {
         != LoadState.LOADED) {
       Thread.sleep(5);
     }
-    return new BenchCollection(cluster, name, dim);
+    return new BenchCollection(cluster, name);
   }
 
   /// Inserts rows with the keys `[first, first + count)`.
   CompletableFuture<WriteResponse> insert(long first, int count) {
     ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, count);
-    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, dim, count);
+    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, DIM, count);
     for (int i = 0; i < count; i++) {
       keys.addInteger(first + i);
       vectors.addFloatVector(vector(first + i), 0);
@@ -113,55 +93,13 @@ final class BenchCollection {
         .insert(cluster.context(), new WriteRequest.Insert(DB, name, "", columns, count, 0));
   }
 
-  private float[] vector(long key) {
+  private static float[] vector(long key) {
     SplittableRandom random = new SplittableRandom(key);
-    float[] vector = new float[dim];
-    for (int i = 0; i < dim; i++) {
+    float[] vector = new float[DIM];
+    for (int i = 0; i < DIM; i++) {
       vector[i] = (float) random.nextGaussian();
     }
     return vector;
-  }
-
-  /// Flushes the collection and waits until every row is indexed and loaded.
-  void flush() throws InterruptedException {
-    cluster.proxy().flush(cluster.context(), DB, name).join();
-    while (!isIndexed()) {
-      Thread.sleep(50);
-    }
-  }
-
-  private boolean isIndexed() {
-    IndexStatus index =
-        cluster
-            .proxy()
-            .describeIndexes(cluster.context(), DB, name, "")
-            .join()
-            .indexes()
-            .getFirst();
-    long loaded =
-        cluster
-            .proxy()
-            .read(cluster.context(), QueryCoordService.listLoadedSegments(DB, name))
-            .join()
-            .segments()
-            .stream()
-            .mapToLong(LoadedSegment::rows)
-            .sum();
-    return index.pendingRows() == 0 && loaded == index.totalRows();
-  }
-
-  /// Searches for the neighbors of the vector generated from `key`.
-  SearchResponse search(long key, ConsistencyLevel level, Map<String, String> params) {
-    ByteBuffer query = ByteBuffer.allocate(4 * dim).order(ByteOrder.LITTLE_ENDIAN);
-    query.asFloatBuffer().put(vector(key));
-    ReadTarget target = new ReadTarget(DB, name, List.of(), "", Map.of(), List.of());
-    SearchRequest request =
-        new SearchRequest(
-            target,
-            new SearchRequest.Queries(DataType.FLOAT_VECTOR, List.of(query.array()), 1),
-            params,
-            new Consistency(/* useDefault= */ false, level, 0));
-    return cluster.proxy().search(cluster.context(), request).join();
   }
 
   /// Returns whether a query at `level` finds the row with this key.

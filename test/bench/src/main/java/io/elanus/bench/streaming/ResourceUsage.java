@@ -15,11 +15,6 @@ record ResourceUsage(long cpuNanos, long allocatedBytes) {
     return new ResourceUsage(cpu, threads.getTotalThreadAllocatedBytes());
   }
 
-  /// Returns the bytes allocated since this snapshot.
-  long allocatedBytesSince() {
-    return now().allocatedBytes - allocatedBytes;
-  }
-
   /// Prints the CPU time and allocation since this snapshot, divided by `count` operations.
   void printPerOperation(String label, long count) {
     ResourceUsage now = now();
