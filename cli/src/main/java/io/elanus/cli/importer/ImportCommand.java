@@ -124,7 +124,7 @@ public final class ImportCommand implements RowCommand {
     Path path = Path.of(invocation.argument(0));
     SelectionOptions selection = new SelectionOptions(invocation, target, path);
     try (Input input =
-        Input.of(
+        new Input(
             path, readOptions(invocation), selection.selection(), invocation.terminal()::note)) {
       return run(invocation, target, input, selection);
     }
@@ -154,7 +154,9 @@ public final class ImportCommand implements RowCommand {
     if (!terminal.json() && !(syncs && exists)) {
       terminal.out().println(SchemaReport.table(schema) + System.lineSeparator());
     }
-    RowConverter converter = new RowConverter(input, schema, options.typedColumns());
+    RowWriter writer =
+        new RowWriter(invocation, input, definition, options.typedColumns(), replacement != null);
+    RowConverter converter = writer.converter;
     if (replacement != null) {
       replacement
           .keysIndexedAsText()
@@ -165,7 +167,6 @@ public final class ImportCommand implements RowCommand {
       }
       keepDynamicTypes(target, schema, converter, terminal);
     }
-    RowWriter writer = new RowWriter(invocation, input, definition, converter, replacement != null);
     long rows = isDryRun || appends || syncs || writer.embeds() ? writer.check(exists) : 0;
     ObjectNode json = JsonNodeFactory.instance.objectNode().put("collection", target.name());
     String summary;
@@ -178,8 +179,7 @@ public final class ImportCommand implements RowCommand {
         target.load(terminal);
       }
       Synchronizer.Result result =
-          new Synchronizer(target, definition, writer, converter)
-              .run(input, invocation.has("yes"), isDryRun, selection::update);
+          new Synchronizer(target, writer).run(invocation.has("yes"), isDryRun, selection::update);
       kept = result.kept();
       summary = report(result, (isDryRun ? "Would synchronize " : "Synchronized ") + target, json);
     } else if (isDryRun) {
@@ -251,9 +251,9 @@ public final class ImportCommand implements RowCommand {
 
   private static void printResult(
       ObjectNode json, String summary, RowWriter writer, Terminal terminal) {
-    writer.input().skippedFiles().lines().forEach(terminal::note);
+    writer.input.skippedFiles().lines().forEach(terminal::note);
     terminal.result(
-        json.set("skippedFiles", writer.input().skippedFiles().json()),
+        json.set("skippedFiles", writer.input.skippedFiles().json()),
         writer.skippedRows() == 0
             ? summary
             : summary + " Skipped " + Terminal.count(writer.skippedRows(), "invalid row") + ".");
@@ -333,8 +333,7 @@ public final class ImportCommand implements RowCommand {
               .formatted(target));
     }
     // The wrong input must not change the schema.
-    RowConverter converter = new RowConverter(input, definition.schema(), typedColumns);
-    new RowWriter(invocation, input, definition, converter, /* replaces= */ false)
+    new RowWriter(invocation, input, definition, typedColumns, /* replaces= */ false)
         .check(/* isExisting= */ true);
     FieldSchema field = DerivedFields.checksumField(DerivedFields.CHECKSUM_NAME);
     invocation
@@ -370,7 +369,7 @@ public final class ImportCommand implements RowCommand {
     if (invocation.has("yes")
         && !invocation.has("sync")
         && !invocation.has("replace")
-        && input.exportedCollection() == null) {
+        && !input.isExport()) {
       throw new UsageException("--yes needs --sync, --replace or an export");
     }
     if (!invocation.has("replace")
@@ -444,7 +443,7 @@ public final class ImportCommand implements RowCommand {
     RemoteCollection staging = newStaging(target, terminal);
     Map<String, String> temporary =
         new TreeMap<>(replacement == null ? Map.of() : replacement.placeholders());
-    if (writer != null && writer.isExport()) {
+    if (writer != null && writer.input.isExport()) {
       temporary.putAll(definition.copyProperties());
     }
     // The quotas are meant for the clients of the collection, and would stop the import.
@@ -474,7 +473,7 @@ public final class ImportCommand implements RowCommand {
     staging.resetProperties(quotas, definition);
     if (writer != null && replacement != null) {
       checkHasMostRows(invocation, target, rows, writer.skippedRows());
-      Synchronizer.checkReplaceable(target, writer.input(), terminal);
+      Synchronizer.checkReplaceable(target, writer.input, terminal);
       replacement.checkUnchanged(target);
     }
     // The server may apply the request although its response is lost.

@@ -13,16 +13,18 @@ import io.elanus.cli.client.RemoteCollection;
 import io.elanus.cli.source.DerivedFields;
 import io.elanus.cli.source.Input;
 import io.elanus.cli.source.KeySet;
-import io.elanus.cli.source.Passages;
 import io.elanus.cli.source.Row;
 import io.elanus.cli.source.RowConverter;
+import io.elanus.cli.source.Sections;
 import io.elanus.cli.terminal.Progress;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.common.ingest.NamedColumn;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -38,17 +40,11 @@ final class RowWriter {
   /// Small enough for the progress bar to move while a model embeds the rows.
   private static final int EMBEDDED_BATCH_ROWS = 128;
 
-  /// Receives a batch of valid rows with distinct keys.
-  interface Sink {
-    void accept(List<Row> rows, List<NamedColumn> columns);
-  }
-
-  private final Input input;
-  private final CollectionDefinition definition;
+  final Input input;
+  final CollectionDefinition definition;
+  final RowConverter converter;
   private final FieldSchema key;
-  private final RowConverter converter;
   private final Terminal terminal;
-  private final int batchRows;
   private final List<String> embeddedFields;
   private final boolean skipsInvalid;
 
@@ -71,28 +67,22 @@ final class RowWriter {
       Invocation invocation,
       Input input,
       CollectionDefinition definition,
-      RowConverter converter,
+      Set<String> typedColumns,
       boolean replaces) {
     CollectionSchema schema = definition.schema();
     this.input = input;
     this.definition = definition;
     this.key = schema.primaryKey();
-    this.converter = converter;
+    this.converter = new RowConverter(input, schema, typedColumns);
     this.skipsInvalid = invocation.has("skip-invalid");
     this.terminal = invocation.terminal();
-    this.marksRows = !invocation.has("append") && !converter.isExport();
+    this.marksRows = !invocation.has("append") && !input.isExport();
     this.needsDistinctKeys = replaces && definition.hasUniqueKeys();
     this.embeddedFields =
         schema.functions().stream()
-            .filter(
-                function -> !converter.isExport() && function.type() == FunctionType.TEXT_EMBEDDING)
+            .filter(function -> !input.isExport() && function.type() == FunctionType.TEXT_EMBEDDING)
             .map(function -> function.inputs().getFirst())
             .toList();
-    this.batchRows = embeds() ? EMBEDDED_BATCH_ROWS : BATCH_ROWS;
-  }
-
-  Input input() {
-    return input;
   }
 
   /// Returns the number of invalid rows that the last pass omitted.
@@ -112,10 +102,6 @@ final class RowWriter {
 
   List<String> embeddedFields() {
     return embeddedFields;
-  }
-
-  boolean isExport() {
-    return converter.isExport();
   }
 
   /// Validates all rows without writing them, and returns their number.
@@ -157,7 +143,7 @@ final class RowWriter {
     if (embeddedFields.contains(named.name())) {
       Column texts = named.column();
       IntStream.range(0, texts.rows())
-          .filter(row -> !texts.isNull(row) && Passages.isLong(texts.stringAt(row)))
+          .filter(row -> !texts.isNull(row) && Sections.isLong(texts.stringAt(row)))
           .forEach(_ -> counts.merge(named.name(), 1L, Long::sum));
     }
   }
@@ -177,10 +163,10 @@ final class RowWriter {
       terminal.note(
           "the input has no column for " + missing + ", so its rows get null or the default there");
     }
-    if (!isExport() && columns.stream().anyMatch(NamedColumn::dynamic)) {
+    if (!input.isExport() && columns.stream().anyMatch(NamedColumn::dynamic)) {
       terminal.note("columns that match no field go to the dynamic field");
     }
-    if (!marksRows && !isExport() && DerivedFields.checksumOf(definition.schema()) != null) {
+    if (!marksRows && !input.isExport() && DerivedFields.checksumOf(definition.schema()) != null) {
       terminal.note(
           "--sync does not remove appended rows, unless it has found them in its input since");
     }
@@ -253,31 +239,29 @@ final class RowWriter {
     }
   }
 
-  /// Passes the rows to `sink` in batches of the size of a write, and returns their number.
-  long write(String label, Sink sink) {
-    return pass(label, batchRows, sink);
+  /// Passes the valid rows with distinct keys to `sink` in batches of the size of a write, and
+  /// returns their number.
+  long write(String label, BiConsumer<List<Row>, List<NamedColumn>> sink) {
+    return pass(label, embeds() ? EMBEDDED_BATCH_ROWS : BATCH_ROWS, sink);
   }
 
   /// An upsert replaces rows only within its own partition.
   private void deleteFromOtherPartitions(RemoteCollection target, String partition, Page page) {
     String own = partition.isEmpty() ? CollectionDefinition.DEFAULT_PARTITION : partition;
-    List<String> others =
-        definition.partitions().stream().filter(other -> !other.equals(own)).toList();
-    if (!others.isEmpty()) {
-      String filter = page.keyFilter(key.name());
-      others.forEach(other -> target.delete(other, filter));
-    }
+    definition.partitions().stream()
+        .filter(other -> !other.equals(own))
+        .forEach(other -> target.delete(other, page.keyFilter(key.name())));
   }
 
-  private long pass(String label, int maxRows, Sink sink) {
+  private long pass(String label, int maxRows, BiConsumer<List<Row>, List<NamedColumn>> sink) {
     finishedRows = 0;
     skippedRows = 0;
     passes++;
     keys = new KeySet();
-    try (DerivedFields cursor =
-            new DerivedFields(input, definition.schema(), converter, marksRows);
+    try (Input.Cursor cursor = input.open();
         Progress progress = new Progress(terminal, label, "rows")) {
-      Row next = cursor.next();
+      DerivedFields rows = new DerivedFields(cursor, converter, marksRows);
+      Row next = rows.next();
       while (next != null) {
         List<Row> batch = new ArrayList<>();
         String partition = partitionOf(next);
@@ -286,7 +270,7 @@ final class RowWriter {
                 && bytes < BATCH_BYTES
                 && batch.size() < maxRows
                 && partitionOf(next).equals(partition);
-            next = cursor.next()) {
+            next = rows.next()) {
           batch.add(next);
           bytes += next.sizeBytes();
         }
@@ -300,7 +284,7 @@ final class RowWriter {
     return finishedRows;
   }
 
-  private void process(List<Row> rows, Sink sink) {
+  private void process(List<Row> rows, BiConsumer<List<Row>, List<NamedColumn>> sink) {
     if (rows.isEmpty()) {
       return;
     }
@@ -326,7 +310,7 @@ final class RowWriter {
   private String partitionOf(Row row) {
     // A replacement may keep a partition key that the exported collection did not have.
     boolean isRouted = !appends && definition.partitions().isEmpty();
-    return isExport() && !isRouted
+    return input.isExport() && !isRouted
         ? row.values().path(CollectionDefinition.PARTITION_COLUMN).asString("")
         : "";
   }
@@ -336,7 +320,8 @@ final class RowWriter {
     Page page = pageOf(columns);
     // One exported file repeats a key only where the collection did, in different partitions. A new
     // collection keeps those rows, but in an append one would replace the other.
-    if (page == null || (isExport() && input.fileCount() == 1 && !appends && !needsDistinctKeys)) {
+    if (page == null
+        || (input.isExport() && input.fileCount() == 1 && !appends && !needsDistinctKeys)) {
       return rows;
     }
     List<Row> distinct = new ArrayList<>();
@@ -349,7 +334,7 @@ final class RowWriter {
                 .invalid(
                     "an earlier row has the same primary key "
                         + page.key(i)
-                        + (isExport()
+                        + (input.isExport()
                             ? ""
                             : "; --skip-invalid keeps only the first, and another --primary-key or --auto-id keeps all")));
       }

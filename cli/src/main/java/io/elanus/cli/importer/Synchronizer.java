@@ -3,7 +3,6 @@ package io.elanus.cli.importer;
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.cli.client.CollectionDefinition;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.Page;
 import io.elanus.cli.client.RemoteCollection;
@@ -12,7 +11,6 @@ import io.elanus.cli.source.DerivedFields;
 import io.elanus.cli.source.Input;
 import io.elanus.cli.source.KeySet;
 import io.elanus.cli.source.Row;
-import io.elanus.cli.source.RowConverter;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.common.ingest.NamedColumn;
 import java.util.ArrayList;
@@ -43,10 +41,8 @@ final class Synchronizer {
   record Result(long rows, long written, long embedded, long removed, Map<String, Long> kept) {}
 
   private final RemoteCollection target;
-  private final CollectionDefinition definition;
   private final CollectionSchema schema;
   private final RowWriter writer;
-  private final RowConverter converter;
   private final String key;
   private final String checksum;
 
@@ -65,16 +61,10 @@ final class Synchronizer {
   private long written;
   private long embedded;
 
-  Synchronizer(
-      RemoteCollection target,
-      CollectionDefinition definition,
-      RowWriter writer,
-      RowConverter converter) {
+  Synchronizer(RemoteCollection target, RowWriter writer) {
     this.target = target;
-    this.definition = definition;
-    this.schema = definition.schema();
+    this.schema = writer.definition.schema();
     this.writer = writer;
-    this.converter = converter;
     this.key = schema.primaryKey().name();
     this.checksum = Objects.requireNonNull(DerivedFields.checksumOf(schema)).name();
     List<String> texts = writer.embeddedFields();
@@ -90,7 +80,8 @@ final class Synchronizer {
   /// @param isConfirmed whether more than half of the rows may be removed
   /// @param isDryRun whether the changes are only counted
   /// @param beforeChanges runs once the checks have passed, except in a dry run
-  Result run(Input input, boolean isConfirmed, boolean isDryRun, Runnable beforeChanges) {
+  Result run(boolean isConfirmed, boolean isDryRun, Runnable beforeChanges) {
+    Input input = writer.input;
     KeySet keys = writer.keys();
     boolean needsPaths = input.hasInaccessibleFiles() && hasPaths(schema, input);
     scan(
@@ -115,10 +106,10 @@ final class Synchronizer {
     long rows =
         writer.write("synchronizing", (batch, columns) -> writeChanged(batch, columns, isDryRun));
     if (gone > 0 && !isDryRun) {
-      scan(List.of(checksum), checksum + " is not null", page -> remove(missingFrom(keys, page)));
+      scan(List.of(checksum), checksum + " is not null", page -> removeMissing(keys, page));
     }
     long count = isDryRun ? rows : target.count(checksum + " is not null") - copies - keptRows;
-    if (count != rows && !definition.hasTimeToLive()) {
+    if (count != rows && !writer.definition.hasTimeToLive()) {
       throw new CommandException(
           "the server has %d imported rows instead of %d; if another client wrote to %s meanwhile, repeat the command"
               .formatted(count, rows, target));
@@ -207,18 +198,16 @@ final class Synchronizer {
     return page -> IntStream.range(0, page.rows()).forEach(row -> action.accept(page, row));
   }
 
-  private List<String> missingFrom(KeySet keys, Page page) {
-    return IntStream.range(0, page.rows())
-        .filter(row -> DerivedFields.isMarked(page.keys(), page.column(checksum), row))
-        .filter(row -> !keys.contains(page.keys(), row))
-        .mapToObj(page::key)
-        .toList();
-  }
-
-  private void remove(List<String> keys) {
-    if (!keys.isEmpty()) {
+  private void removeMissing(KeySet keys, Page page) {
+    List<String> missing =
+        IntStream.range(0, page.rows())
+            .filter(row -> DerivedFields.isMarked(page.keys(), page.column(checksum), row))
+            .filter(row -> !keys.contains(page.keys(), row))
+            .mapToObj(page::key)
+            .toList();
+    if (!missing.isEmpty()) {
       // Another client may have taken over a key since the scan.
-      target.delete("", Page.keyFilter(key, keys) + " and " + checksum + " is not null");
+      target.delete("", Page.keyFilter(key, missing) + " and " + checksum + " is not null");
     }
   }
 
@@ -241,10 +230,10 @@ final class Synchronizer {
     written += changed.length;
     embedded += keptFields.isEmpty() ? 0 : replaced.size();
     if (!replaced.isEmpty() && !isDryRun) {
-      writer.upsert(target, replaced, converter.convert(replaced));
+      writer.upsert(target, replaced, writer.converter.convert(replaced));
     }
     if (!updated.isEmpty() && !isDryRun) {
-      target.update(converter.convertForUpdate(updated, keptFields), updated.size());
+      target.update(writer.converter.convertForUpdate(updated, keptFields), updated.size());
     }
   }
 
@@ -252,7 +241,7 @@ final class Synchronizer {
   private Map<String, List<String>> readKeptFields(Page page, int[] rows) {
     Map<String, List<String>> values = new HashMap<>();
     // An update would not move a row to the default partition.
-    if (rows.length > 0 && !keptFields.isEmpty() && definition.partitions().size() <= 1) {
+    if (rows.length > 0 && !keptFields.isEmpty() && writer.definition.partitions().size() <= 1) {
       scan(
           keptFields,
           Page.keyFilter(key, IntStream.of(rows).mapToObj(page::key).toList()),

@@ -1,13 +1,10 @@
 package io.elanus.cli.source;
 
 import java.io.BufferedInputStream;
-import java.io.ByteArrayInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.Reader;
-import java.nio.channels.Channels;
-import java.nio.channels.SeekableByteChannel;
 import java.nio.charset.Charset;
 import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
@@ -17,6 +14,7 @@ import java.util.Objects;
 import org.apache.commons.io.ByteOrderMark;
 import org.apache.commons.io.IOUtils;
 import org.apache.commons.io.input.BOMInputStream;
+import org.apache.commons.io.input.BoundedInputStream;
 import org.jspecify.annotations.Nullable;
 
 /// A file's decompressed content. It counts the bytes that are read, and fails if too many of them
@@ -36,7 +34,7 @@ final class CountingInput extends FilterInputStream {
 
   private static final int PIECE_CHARS = 8192;
 
-  private final @Nullable SeekableByteChannel channel;
+  private final BoundedInputStream stored;
   private final long sizeBytes;
   private Charset encoding = StandardCharsets.UTF_8;
   private String separators = "";
@@ -46,19 +44,20 @@ final class CountingInput extends FilterInputStream {
   CountingInput(Path file) throws IOException {
     super(null);
     sizeBytes = Files.size(file);
-    channel = Files.newByteChannel(file);
+    stored = BoundedInputStream.builder().setPath(file).get();
     try {
-      in = Format.decompress(file, new BufferedInputStream(Channels.newInputStream(channel)));
+      in = Format.decompress(file, new BufferedInputStream(stored));
     } catch (IOException e) {
-      channel.close();
+      stored.close();
       throw e;
     }
   }
 
-  CountingInput(byte[] content) {
-    super(new ByteArrayInputStream(content));
+  CountingInput(byte[] content) throws IOException {
+    super(null);
     sizeBytes = content.length;
-    channel = null;
+    stored = BoundedInputStream.builder().setByteArray(content).get();
+    in = stored;
   }
 
   /// Returns the text in the encoding of its byte order mark, else in `known`, else in UTF-8.
@@ -111,11 +110,7 @@ final class CountingInput extends FilterInputStream {
   }
 
   double fraction() {
-    try {
-      return channel == null ? 0 : (double) channel.position() / Math.max(1, sizeBytes);
-    } catch (IOException e) {
-      return 1; // A parser closes its input at the end.
-    }
+    return (double) stored.getCount() / Math.max(1, sizeBytes);
   }
 
   @Override

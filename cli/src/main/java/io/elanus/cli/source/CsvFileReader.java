@@ -32,7 +32,7 @@ import tools.jackson.databind.node.ObjectNode;
 /// those is skipped.
 ///
 /// Not thread-safe.
-final class CsvFileReader implements FileReader {
+final class CsvFileReader extends TextFileReader {
   private static final int PEEK_CHARS = 1 << 16;
   private static final int HEADER_PROBE_ROWS = 100;
   private static final int HEADER_PROBE_CHARS = 4 << 20;
@@ -55,12 +55,10 @@ final class CsvFileReader implements FileReader {
   }
 
   final char separator;
-  private final Path file;
   private final ReadOptions options;
   private final Consumer<String> notes;
   private final int skippedLines;
   private final boolean suspectsQuotes;
-  private final CountingInput input;
   private final CSVParser parser;
   private final Iterator<CSVRecord> records;
 
@@ -88,10 +86,9 @@ final class CsvFileReader implements FileReader {
 
   /// Creates a reader that passes its guesses to `notes`.
   CsvFileReader(Path file, ReadOptions options, Consumer<String> notes) throws IOException {
-    this.file = file;
+    super(file, new CountingInput(file));
     this.options = options;
     this.notes = note -> notes.accept(file + ": " + note);
-    this.input = new CountingInput(file);
     BufferedReader text = new BufferedReader(input.reader(options.encoding()));
     if (options.delimiter() == null && OTHER_FORMAT.matcher(peek(text)).lookingAt()) {
       String start = Terminal.cell(firstLine(peek(text)));
@@ -223,11 +220,6 @@ final class CsvFileReader implements FileReader {
     return probed.size() > footer ? probed.remove() : null;
   }
 
-  private boolean probe() {
-    Line line = nextLine();
-    return line != null && probed.add(line);
-  }
-
   private @Nullable String defectOf(Line line, int columns) throws IOException {
     List<String> values = line.values;
     if (values.stream().anyMatch(value -> value.indexOf(CountingInput.MALFORMED) >= 0)) {
@@ -323,14 +315,15 @@ final class CsvFileReader implements FileReader {
     return columns;
   }
 
-  /// Skips empty lines and rows, but counts them.
-  private @Nullable Line nextLine() {
+  /// Adds the next line to [#probed], or returns false at the end. Skips empty lines and rows, but
+  /// counts them.
+  private boolean probe() {
     while (true) {
       long number = skippedLines + parser.getCurrentLineNumber() + 1;
       input.beginRow();
       try {
         if (!records.hasNext()) {
-          return null;
+          return false;
         }
       } catch (UncheckedIOException e) {
         IOException cause = Objects.requireNonNull(e.getCause());
@@ -352,18 +345,8 @@ final class CsvFileReader implements FileReader {
         if (values.getFirst().startsWith("\uFEFF")) {
           values.set(0, values.getFirst().substring(1));
         }
-        return new Line(number, values);
+        return probed.add(new Line(number, values));
       }
     }
-  }
-
-  @Override
-  public double fraction() {
-    return input.fraction();
-  }
-
-  @Override
-  public void close() throws IOException {
-    parser.close();
   }
 }

@@ -30,10 +30,7 @@ final class CsvHeader {
       if (isMissing(cell) || column.isEmpty()) {
         continue;
       }
-      if (column.stream().allMatch(CsvHeader::isTyped)) {
-        if (!isTyped(cell)) {
-          continue;
-        }
+      if (isTyped(cell) && column.stream().allMatch(CsvHeader::isTyped)) {
         typed.add(cell);
         hasYearAboveValues |=
             YEAR.test(cell) && 2 * column.stream().filter(YEAR).count() < column.size();

@@ -32,7 +32,7 @@ import tools.jackson.databind.node.ObjectNode;
 /// The hashes are stored, so changing them makes the next synchronization write every row.
 ///
 /// Not thread-safe.
-public final class DerivedFields implements AutoCloseable {
+public final class DerivedFields {
   /// The description of a primary key that is derived from the row.
   static final String KEY = "hash of the row's content, from elanus import";
 
@@ -71,17 +71,17 @@ public final class DerivedFields implements AutoCloseable {
   /// The last key of each row that is repeated more than [#MAX_PROBES] times, by its first key.
   private final Map<Long, Long> lastRepeats = new HashMap<>();
 
-  /// Starts at the first row of `input`.
+  /// Reads from `cursor`, which must be at the first row of the input of `converter`.
   ///
   /// @param marksRows whether rows get a checksum, which lets a synchronization remove them
-  public DerivedFields(
-      Input input, CollectionSchema schema, RowConverter converter, boolean marksRows) {
-    this.cursor = input.open();
+  public DerivedFields(Input.Cursor cursor, RowConverter converter, boolean marksRows) {
+    CollectionSchema schema = converter.schema;
+    this.cursor = cursor;
     this.converter = converter;
-    this.hasDocuments = input.passageColumn() != null;
+    this.hasDocuments = converter.input.passageColumn() != null;
     this.lacksPages = hasDocuments && schema.field(PassageReader.PAGE) == null;
     // The rows of an export have these fields already.
-    boolean derives = !converter.isExport();
+    boolean derives = !converter.input.isExport();
     this.primaryKey = schema.primaryKey();
     this.derivesKeys = derives && primaryKey.description().equals(KEY);
     this.rowText = derives ? joinedOf(schema) : null;
@@ -128,10 +128,7 @@ public final class DerivedFields implements AutoCloseable {
       read.values().remove(PassageReader.PAGE);
     }
     if (read != null && rowText != null) {
-      JsonNode text =
-          rowText.description().equals(ALL_TEXT)
-              ? wordsOf(read, converter::isStringColumn)
-              : textOf(read);
+      JsonNode text = join(read, rowText.description(), converter::isStringColumn);
       read.values().putIfAbsent(rowText.name(), text);
       long sizeBytes = read.sizeBytes() + text.stringValue().length();
       read = read.with(read.values(), sizeBytes);
@@ -153,8 +150,14 @@ public final class DerivedFields implements AutoCloseable {
     return row;
   }
 
+  /// Returns the value of the field with the `description` [#ROW_TEXT] or [#ALL_TEXT].
+  static JsonNode join(Row row, String description, Predicate<String> isStringColumn) {
+    return row.values()
+        .stringNode(description.equals(ALL_TEXT) ? wordsOf(row, isStringColumn) : textOf(row));
+  }
+
   /// Returns a string such as `count: 3, year: 2025`, whatever the order of the columns.
-  static JsonNode textOf(Row row) {
+  private static String textOf(Row row) {
     StringJoiner text = new StringJoiner(", ");
     for (String column : new TreeSet<>(row.values().propertyNames())) {
       JsonNode value = row.values().path(column);
@@ -162,12 +165,12 @@ public final class DerivedFields implements AutoCloseable {
         text.add(column + ": " + (value.isContainer() ? value.toString() : value.asString("")));
       }
     }
-    return JsonNodeFactory.instance.stringNode(text.toString());
+    return text.toString();
   }
 
   /// Returns the distinct strings of a row, also nested ones, on a line each. Short ones come
   /// first, because a model reads only the beginning.
-  static JsonNode wordsOf(Row row, Predicate<String> isStringColumn) {
+  private static String wordsOf(Row row, Predicate<String> isStringColumn) {
     Set<String> words =
         new TreeSet<>(
             Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder()));
@@ -178,7 +181,7 @@ public final class DerivedFields implements AutoCloseable {
                     ? ColumnProfile.parse(value.stringValue(), /* mark= */ null)
                     : value,
                 words));
-    return JsonNodeFactory.instance.stringNode(String.join("\n", words).strip());
+    return String.join("\n", words).strip();
   }
 
   private static void addWords(JsonNode value, Set<String> words) {
@@ -264,8 +267,8 @@ public final class DerivedFields implements AutoCloseable {
     String column = columnOf(row, number.description().substring(PASSAGE.length()));
     JsonNode text = row.values().path(column);
     List<String> passages =
-        text.isString() && Passages.isLong(text.stringValue())
-            ? Passages.split(text.stringValue())
+        text.isString() && Sections.isLong(text.stringValue())
+            ? Sections.split(text.stringValue())
             : List.of();
     long otherBytes = Math.max(0, row.sizeBytes() - text.asString("").length());
     for (String part : passages) {
@@ -306,15 +309,5 @@ public final class DerivedFields implements AutoCloseable {
         .sorted(Map.Entry.comparingByKey())
         .forEach(cell -> hash.putString(cell.getKey()).putString(cell.getValue().toString()));
     return hash.getAsLong();
-  }
-
-  /// Returns the share of the input that has been read, from 0 to 1.
-  public double fraction() {
-    return cursor.fraction();
-  }
-
-  @Override
-  public void close() {
-    cursor.close();
   }
 }

@@ -54,7 +54,8 @@ final class Documents implements AutoCloseable {
     this.chosenEncoding = chosenEncoding;
   }
 
-  /// Returns why `file` is not read as a document, or null if it is.
+  /// Returns why `file` is not read as a document, or null if it is. Reads the whole file, which
+  /// also finds a corrupt archive before any of its rows is written.
   ///
   /// @param isNamed whether the user has named the file itself, and not its directory
   @Nullable String obstacle(Path file, boolean isNamed) throws IOException {
@@ -65,26 +66,18 @@ final class Documents implements AutoCloseable {
       return extractor.isInstalled() ? null : SkippedFiles.NEEDS_EXTRA;
     }
     try (CountingInput in = new CountingInput(file)) {
-      String start = in.pieceOf(in.reader(chosenEncoding));
+      Reader reader = in.reader(encodingOf(file));
+      String piece = in.pieceOf(reader);
       // Terminal logs have backspaces and escapes.
       long controls =
-          start.chars().filter(each -> each < '\b' || (each > '\r' && each < '\033')).count();
-      if (start.isEmpty()) {
+          piece.chars().filter(each -> each < '\b' || (each > '\r' && each < '\033')).count();
+      if (piece.isEmpty()) {
         return "empty";
-      } else if (start.startsWith("%PDF-") || 200 * controls > start.length()) {
+      } else if (piece.startsWith("%PDF-") || 200 * controls > piece.length()) {
         return SkippedFiles.BINARY;
       } else if (!isNamed && IMAGES.contains(Format.extension(file))) {
         return "image";
       }
-    }
-    return obstacleInText(file, isNamed);
-  }
-
-  /// Reads the whole file, which also finds a corrupt archive before any of its rows is written.
-  private @Nullable String obstacleInText(Path file, boolean isNamed) throws IOException {
-    try (CountingInput in = new CountingInput(file)) {
-      Reader reader = in.reader(encodingOf(file));
-      String piece = in.pieceOf(reader);
       // Manuals quote the header of a key.
       boolean hasKey = !MARKDOWN.contains(Format.extension(file)) && Secrets.hasKeyHeader(piece);
       boolean isMalformed = false;
@@ -102,7 +95,7 @@ final class Documents implements AutoCloseable {
         overlap = text.substring(Math.max(0, text.length() - Secrets.OVERLAP_CHARS));
       }
       if (hasKey && !allowsSecrets) {
-        return SkippedFiles.PRIVATE_KEY;
+        throw new Secrets.SecretException(SkippedFiles.PRIVATE_KEY);
       } else if (isMalformed) {
         throw new IOException(in.malformed());
       }
@@ -193,7 +186,7 @@ final class Documents implements AutoCloseable {
         throw new IOException("it has more than " + MAX_PAGES + " pages");
       } else if (!allowsSecrets
           && (Secrets.containsKey(content) || Secrets.containsCredential(file, content))) {
-        throw new Secrets.PrivateKeyException();
+        throw new Secrets.SecretException(SkippedFiles.PRIVATE_KEY);
       } else if (!content.isBlank()) {
         return new PassageReader(
             file, name, new CountingInput(text), /* encoding= */ null, new Sections(syntax));
@@ -240,7 +233,7 @@ final class Documents implements AutoCloseable {
   }
 
   @Override
-  public void close() throws IOException {
+  public void close() {
     extractor.close();
   }
 }

@@ -50,7 +50,6 @@ public final class Input implements AutoCloseable {
   private final Path root;
   private final ReadOptions options;
   private final Selection selection;
-  private boolean appliesNulls;
   private final Consumer<String> notes;
   private final Set<String> noted = new HashSet<>();
   private final SkippedFiles skipped = new SkippedFiles();
@@ -59,43 +58,35 @@ public final class Input implements AutoCloseable {
   private final Set<Path> unreadable = new HashSet<>();
   private final Set<String> omitted = new HashSet<>();
   private final List<Entry> entries = new ArrayList<>();
+  private final @Nullable CollectionDefinition exported;
   private @Nullable ColumnTypes types;
 
   /// Whether semicolons separate the values of a file that has been opened.
   boolean hasSemicolons;
 
-  private Input(Path root, ReadOptions options, Selection selection, Consumer<String> notes) {
+  /// Finds the files at `root`.
+  ///
+  /// @param notes receives each guess about the files once, however often they are read
+  public Input(Path root, ReadOptions options, Selection selection, Consumer<String> notes) {
     this.root = root;
     this.options = options;
     this.selection = selection;
     this.notes = notes;
     this.documents = new Documents(selection.allowsSecrets(), options.encoding());
-  }
-
-  /// Finds the files at `path`.
-  ///
-  /// @param notes receives each guess about the files once, however often they are read
-  public static Input of(
-      Path path, ReadOptions options, Selection selection, Consumer<String> notes) {
-    Input input = new Input(path, options, selection, notes);
     try {
-      BasicFileAttributes attributes = Files.readAttributes(path, BasicFileAttributes.class);
+      BasicFileAttributes attributes = Files.readAttributes(root, BasicFileAttributes.class);
       if (attributes.isOther()) {
         throw new IOException("expected a regular file or a directory");
       } else if (!attributes.isDirectory()
           && !(selection.includes().isEmpty() && selection.excludes().isEmpty())) {
         throw new IOException("--include and --exclude apply only to a directory");
       }
-      input.choose(
-          attributes.isDirectory()
-              ? FileWalker.list(path, selection, input.skipped)
-              : List.of(path));
+      choose(attributes.isDirectory() ? FileWalker.list(root, selection, skipped) : List.of(root));
     } catch (IOException e) {
-      throw CommandException.of(path, e);
+      throw CommandException.of(root, e);
     }
-    input.checkOptions();
-    input.appliesNulls = !selection.nulls().isEmpty() && input.isPlainTable();
-    return input;
+    this.exported = definitionIn(entries.getFirst());
+    checkOptions();
   }
 
   private void choose(List<Path> files) throws IOException {
@@ -104,7 +95,7 @@ public final class Input implements AutoCloseable {
     List<Entry> all = new ArrayList<>();
     for (Path file : files) {
       if (!selection.allowsSecrets() && Secrets.isSecretFile(file)) {
-        skipSecret(file, SkippedFiles.SECRET_FILE);
+        skip(file, new Secrets.SecretException(SkippedFiles.SECRET_FILE));
       } else {
         all.add(new Entry(file, isCsv ? Format.CSV : Format.of(file), Files.size(file)));
       }
@@ -159,14 +150,12 @@ public final class Input implements AutoCloseable {
   private boolean isDocument(Entry entry) {
     try {
       String obstacle = documents.obstacle(entry.file, entry.file.equals(root));
-      if (SkippedFiles.PRIVATE_KEY.equals(obstacle)) {
-        skipSecret(entry.file, SkippedFiles.PRIVATE_KEY);
-      } else if (obstacle != null) {
+      if (obstacle != null) {
         skipped.add(obstacle, entry.file);
       }
       return obstacle == null;
     } catch (IOException e) {
-      skip(entry, e);
+      skip(entry.file, e);
       return false;
     }
   }
@@ -184,7 +173,7 @@ public final class Input implements AutoCloseable {
       if (fault != null && isNamed) {
         note("warning: " + entry.file + ": " + fault);
       } else if (fault != null) {
-        skip(entry, new IOException(fault));
+        skip(entry.file, new IOException(fault));
         if (entry.format != null) {
           // The rows of a table do not name their file.
           skipped.inaccessibleDirectory = entry.file + " cannot be parsed";
@@ -196,31 +185,15 @@ public final class Input implements AutoCloseable {
     }
   }
 
-  private void skipSecret(Path file, String reason) {
-    String message =
-        "%s: %s; --allow-secrets imports it"
-            .formatted(
-                Terminal.cell(file.toString(), 500),
-                reason.equals(SkippedFiles.PRIVATE_KEY)
-                    ? "it contains a private key or a credential"
-                    : "files of this name hold credentials");
+  private void skip(Path file, IOException cause) {
+    CommandException error = CommandException.of(file, cause);
     if (file.equals(root)) {
-      throw new CommandException(message);
-    }
-    unreadable.add(file);
-    skipped.add(reason, file);
-    notes.accept("skipping " + message);
-  }
-
-  private void skip(Entry entry, IOException cause) {
-    CommandException error = CommandException.of(entry.file, cause);
-    if (entry.file.equals(root)) {
       throw error;
     }
-    unreadable.add(entry.file);
-    skipped.add(
-        cause instanceof InterruptedIOException ? SkippedFiles.TIMED_OUT : SkippedFiles.UNREADABLE,
-        entry.file);
+    unreadable.add(file);
+    String fault =
+        cause instanceof InterruptedIOException ? SkippedFiles.TIMED_OUT : SkippedFiles.UNREADABLE;
+    skipped.add(cause instanceof Secrets.SecretException secret ? secret.reason : fault, file);
     notes.accept("skipping " + Terminal.cell(String.valueOf(error.getMessage()), 500));
   }
 
@@ -240,7 +213,7 @@ public final class Input implements AutoCloseable {
   }
 
   private boolean isPlainTable() {
-    return passageColumn() == null && exportedCollection() == null;
+    return passageColumn() == null && !isExport();
   }
 
   boolean has(Format format) {
@@ -293,7 +266,11 @@ public final class Input implements AutoCloseable {
 
   /// Returns the collection that the first file was exported from, or null if it is no export.
   public @Nullable CollectionDefinition exportedCollection() {
-    return definitionIn(entries.getFirst());
+    return exported;
+  }
+
+  public boolean isExport() {
+    return exported != null;
   }
 
   /// Returns the collections that any of the files were exported from.
@@ -369,7 +346,8 @@ public final class Input implements AutoCloseable {
       if ((value.isDouble() || value.isFloat()) && Double.isNaN(value.doubleValue())) {
         note("NaN in the column " + cell.getKey() + " is read as null");
         cell.setValue(values.nullNode());
-      } else if (appliesNulls
+      } else if (!selection.nulls().isEmpty()
+          && isPlainTable()
           && value.isValueNode()
           && selection.nulls().contains(value.asString("").strip())) {
         cell.setValue(values.nullNode());
@@ -380,11 +358,7 @@ public final class Input implements AutoCloseable {
 
   @Override
   public void close() {
-    try {
-      documents.close();
-    } catch (IOException e) {
-      throw CommandException.of(root, e);
-    }
+    documents.close();
   }
 
   /// Starts reading at the first row.
@@ -464,11 +438,8 @@ public final class Input implements AutoCloseable {
                 entry.file,
                 String.valueOf(name).replace(File.separatorChar, '/'),
                 Input.this::note);
-      } catch (Secrets.PrivateKeyException _) {
-        skipSecret(entry.file, SkippedFiles.PRIVATE_KEY);
-        return null;
       } catch (IOException e) {
-        skip(entry, e);
+        skip(entry.file, e);
         return null;
       }
     }
@@ -501,13 +472,8 @@ public final class Input implements AutoCloseable {
 
     @Override
     public void close() {
-      try {
-        IOUtils.close(reader);
-      } catch (IOException e) {
-        throw CommandException.of(entries.get(index).file, e);
-      } finally {
-        reader = null;
-      }
+      IOUtils.closeQuietly(reader);
+      reader = null;
     }
   }
 }

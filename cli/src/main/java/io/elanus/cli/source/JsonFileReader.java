@@ -27,7 +27,7 @@ import tools.jackson.databind.node.ObjectNode;
 /// latter needs the document in memory.
 ///
 /// Not thread-safe.
-final class JsonFileReader implements FileReader {
+final class JsonFileReader extends TextFileReader {
   static final JsonMapper JSON =
       JsonMapper.builder()
           .enable(
@@ -38,8 +38,6 @@ final class JsonFileReader implements FileReader {
 
   private static final int MAX_ENVELOPE_CHARS = 1000;
 
-  private final Path file;
-  private final CountingInput input;
   private final JsonParser parser;
   private final Consumer<String> notes;
   private final @Nullable String chosen;
@@ -69,13 +67,12 @@ final class JsonFileReader implements FileReader {
       boolean isAlone,
       Consumer<String> notes)
       throws IOException {
-    this.file = file;
+    super(file, new CountingInput(file));
     this.chosen = chosen;
     this.isAlone = isAlone;
     this.isRecoded = encoding != null;
     this.isLines = !Format.extension(file).matches("(geo)?json");
     this.notes = note -> notes.accept(file + ": " + note);
-    this.input = new CountingInput(file);
     input.limitSeparators(",:[{");
     try {
       this.parser =
@@ -274,16 +271,5 @@ final class JsonFileReader implements FileReader {
     boolean isMalformed = isRecoded && values.toString().indexOf(CountingInput.MALFORMED) >= 0;
     return new Row(
         values, file, line, sizeBytes, isMalformed ? input.malformed() : null, /* isText= */ false);
-  }
-
-  @Override
-  public double fraction() {
-    return input.fraction();
-  }
-
-  @Override
-  public void close() throws IOException {
-    parser.close();
-    input.close();
   }
 }

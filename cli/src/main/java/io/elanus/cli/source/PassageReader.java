@@ -13,16 +13,14 @@ import tools.jackson.databind.node.ObjectNode;
 /// `text`. The lines of each page are numbered from 1.
 ///
 /// Not thread-safe.
-final class PassageReader implements FileReader {
+final class PassageReader extends TextFileReader {
   static final String PATH = "path";
   static final String PAGE = "page";
   static final String HEADING = "heading";
   static final String TEXT = "text";
 
-  private final Path file;
   private final String name;
   private final boolean isExtracted;
-  private final CountingInput input;
   private final BufferedReader lines;
   private final Sections passages;
   private boolean hasEnded;
@@ -33,11 +31,10 @@ final class PassageReader implements FileReader {
   PassageReader(
       Path file, String name, CountingInput input, @Nullable Charset encoding, Sections passages)
       throws IOException {
-    this.file = file;
+    super(file, input);
     this.name = name;
     this.isExtracted = encoding == null;
     this.passages = passages;
-    this.input = input;
     this.lines = new BufferedReader(input.reader(encoding));
   }
 
@@ -68,15 +65,5 @@ final class PassageReader implements FileReader {
             .put(HEADING, next.heading())
             .put(TEXT, next.text());
     return new Row(row, file, next.line(), next.text().length());
-  }
-
-  @Override
-  public double fraction() {
-    return input.fraction();
-  }
-
-  @Override
-  public void close() throws IOException {
-    lines.close();
   }
 }

@@ -60,9 +60,8 @@ public final class RowConverter {
   /// Spreadsheets round larger integers when they write them as fractions, as in `1.23457E+15`.
   private static final double MAX_WHOLE_FRACTION = 1e11;
 
-  private final Input input;
-  private final CollectionSchema schema;
-  private final boolean isExport;
+  final Input input;
+  final CollectionSchema schema;
 
   /// The fields whose type the user has chosen, which also take `007` as 7 and round. A value must
   /// fit any other exactly.
@@ -80,7 +79,6 @@ public final class RowConverter {
   public RowConverter(Input input, CollectionSchema schema, Set<String> typedColumns) {
     this.input = input;
     this.schema = schema;
-    this.isExport = input.exportedCollection() != null;
     typedColumns.forEach(column -> typedFields.add(fieldName(column)));
   }
 
@@ -103,10 +101,6 @@ public final class RowConverter {
             : example.isNumber()
                 ? DataType.DOUBLE
                 : example.isBoolean() ? DataType.BOOL : DataType.JSON);
-  }
-
-  public boolean isExport() {
-    return isExport;
   }
 
   /// Returns a valid field name for a column. Accents are dropped, and letters without an ASCII
@@ -202,7 +196,7 @@ public final class RowConverter {
     return JsonRows.read(
             schema,
             rows.stream().<JsonNode>map(this::valuesOf).toList(),
-            isExport ? JsonRows.Mode.COPY : JsonRows.Mode.IMPORT)
+            input.isExport() ? JsonRows.Mode.COPY : JsonRows.Mode.IMPORT)
         .columns();
   }
 
@@ -213,7 +207,7 @@ public final class RowConverter {
     ObjectNode values = JsonNodeFactory.instance.objectNode();
     for (Map.Entry<String, JsonNode> cell : row.values().properties()) {
       String name = fieldOf(cell.getKey());
-      if (isExport && name.equals(CollectionDefinition.PARTITION_COLUMN)) {
+      if (input.isExport() && name.equals(CollectionDefinition.PARTITION_COLUMN)) {
         continue;
       }
       if (!schema.dynamicFieldEnabled() && !schema.hasFieldOrStruct(name)) {
@@ -262,7 +256,7 @@ public final class RowConverter {
   }
 
   private boolean isJoined(FieldSchema source) {
-    return !isExport && source.description().equals(DerivedFields.ALL_TEXT);
+    return !input.isExport() && source.description().equals(DerivedFields.ALL_TEXT);
   }
 
   private static boolean isRequired(FieldSchema source) {
@@ -300,7 +294,7 @@ public final class RowConverter {
       return name;
     }
     return schema.fields().stream()
-        .filter(field -> !isExport && field.name().equalsIgnoreCase(name))
+        .filter(field -> !input.isExport() && field.name().equalsIgnoreCase(name))
         .filter(field -> !field.isAutoId() && !field.flags().functionOutput())
         .filter(field -> !DerivedFields.isMarker(field.description()))
         .map(FieldSchema::name)
@@ -328,14 +322,15 @@ public final class RowConverter {
       return value;
     }
     DataType type = field == null ? jsonTypeOf(column) : field.type();
-    boolean isJson = field != null && type == DataType.JSON && !field.isDynamic() && !isExport;
+    boolean isJson =
+        field != null && type == DataType.JSON && !field.isDynamic() && !input.isExport();
     JsonNode typed = value.isString() ? parse(row, column, type, value) : value;
     if (type.isString() && (typed.isIntegralNumber() || typed.isBigDecimal())) {
       typed = JsonNodeFactory.instance.stringNode(typed.decimalValue().toPlainString());
     } else if (type.isInteger()) {
       typed = withoutZeroFraction(typed);
     }
-    if (!isExport
+    if (!input.isExport()
         && !typedFields.contains(fieldOf(column))
         && !fitsExactly(row, column, field, type, typed)) {
       throw row.invalid(

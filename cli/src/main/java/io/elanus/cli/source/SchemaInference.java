@@ -20,7 +20,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -79,18 +78,13 @@ public final class SchemaInference {
   private final List<String> embedded;
   private final boolean splits;
   private final boolean hasDocuments;
-  private final int rows;
+  private final Input.Sample sample;
 
   /// The description of the embedded column if it is made of all others, and otherwise empty.
   private String joinedDescription = "";
 
-  /// Computes that column from a row.
-  private @Nullable Function<Row, JsonNode> joiner;
-
   /// The column that the model reads in place of the joined one, if any.
   private @Nullable String prose;
-
-  private final boolean isSamplePartial;
 
   /// Whether rows may have columns that get no field. Without a dynamic field, a misspelled name in
   /// a later request is an error.
@@ -109,9 +103,8 @@ public final class SchemaInference {
     columns.putAll(types.columns);
     needsDynamicField = types.hasOtherColumns || (old == null && !input.hasFixedColumns());
     hasDocuments = input.passageColumn() != null;
-    rows = types.sample.rows();
-    isSamplePartial = types.sample.isPartial();
-    if (rows == 0) {
+    sample = types.sample;
+    if (sample.rows() == 0) {
       throw new CommandException(
           hasDocuments
               ? "the files have no text"
@@ -232,7 +225,7 @@ public final class SchemaInference {
             .orElse(null);
     if (column == null || wasJoined.equals(DerivedFields.ROW_TEXT)) {
       // A collection needs a vector field.
-      String name = addJoined(input, "row_text", DerivedFields.ROW_TEXT, DerivedFields::textOf);
+      String name = addJoined(input, "row_text", DerivedFields.ROW_TEXT);
       notes.accept(
           "the input has neither text nor vectors, so the field %s joins its columns and is searchable; --embed COLUMN or --type COLUMN=FloatVector overrides that"
               .formatted(name));
@@ -240,19 +233,15 @@ public final class SchemaInference {
     }
     // The input of a model cannot be null.
     boolean isComplete =
-        profile(column).isComplete(rows) && !(isSamplePartial && hasNulls(input, column));
+        profile(column).isComplete(sample.rows())
+            && !(sample.isPartial() && hasNulls(input, column));
     if (!choices.splits()
         && (!isComplete
             || !wasJoined.isEmpty()
             || columns.values().stream().filter(ColumnProfile::hasWords).count() > 1)) {
       boolean hasProse = isComplete && profile(column).isProse() && !wasEmbedded(joined);
       prose = inherited.isEmpty() ? (hasProse ? column : null) : inherited.getFirst();
-      String name =
-          addJoined(
-              input,
-              "all_text",
-              DerivedFields.ALL_TEXT,
-              row -> DerivedFields.wordsOf(row, _ -> true));
+      String name = addJoined(input, "all_text", DerivedFields.ALL_TEXT);
       notes.accept(
           "the column '%s' is searchable with all other text, which the field %s joins; --embed chooses columns"
               .formatted(column, name));
@@ -279,18 +268,16 @@ public final class SchemaInference {
     }
   }
 
-  /// Adds a column that `join` computes from each row, and returns its name.
-  private String addJoined(
-      Input input, String stem, String description, Function<Row, JsonNode> join) {
+  /// Adds a column that joins the others as its `description` says, and returns its name.
+  private String addJoined(Input input, String stem, String description) {
     String name = unusedName(stem, columns.keySet().stream().map(RowConverter::fieldName).toList());
     ColumnProfile profile = new ColumnProfile();
     input.sample(row -> {
-      JsonNode text = join.apply(row);
+      JsonNode text = DerivedFields.join(row, description, _ -> true);
       profile.add(text, text, row, /* mayBeKey= */ false);
     });
     columns.put(name, profile);
     joinedDescription = description;
-    joiner = join;
     return name;
   }
 
@@ -324,7 +311,7 @@ public final class SchemaInference {
   public boolean isEnglish(Input input) {
     for (String column : prose == null ? embedded : List.of(prose)) {
       LanguageProfile language =
-          isSamplePartial ? languageOfAllRows(input, column) : profile(column).language();
+          sample.isPartial() ? languageOfAllRows(input, column) : profile(column).language();
       if (!language.isEnglish()) {
         return false;
       }
@@ -338,7 +325,9 @@ public final class SchemaInference {
     try (Input.Cursor cursor = input.open()) {
       for (Row row = cursor.next(); row != null; row = cursor.next()) {
         JsonNode value =
-            (joiner == null || prose != null) ? row.values().path(column) : joiner.apply(row);
+            (joinedDescription.isEmpty() || prose != null)
+                ? row.values().path(column)
+                : DerivedFields.join(row, joinedDescription, _ -> true);
         language.add(Objects.requireNonNullElse(RowConverter.decode(value), ""));
       }
     }
@@ -465,7 +454,7 @@ public final class SchemaInference {
     }
     for (Map.Entry<String, ColumnProfile> column : columns.entrySet()) {
       if (column.getKey().equalsIgnoreCase(DEFAULT_KEY)) {
-        if (column.getValue().isUnique(rows)) {
+        if (column.getValue().isUnique(sample.rows())) {
           return column.getKey();
         }
         notes.accept(
@@ -555,7 +544,7 @@ public final class SchemaInference {
         && !choices.types().containsKey(column)) {
       explainType(column, profile, isVector);
     }
-    if (profile.hasNullMarkers() && !(isEmbedded && joiner != null)) {
+    if (profile.hasNullMarkers() && (!isEmbedded || joinedDescription.isEmpty())) {
       notes.accept(
           "values such as NA in the column "
               + column

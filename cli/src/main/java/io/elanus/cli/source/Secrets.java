@@ -112,9 +112,20 @@ final class Secrets {
     }
   }
 
-  /// The text that was extracted from a document contains a private key.
-  static final class PrivateKeyException extends IOException {
+  /// A file is not read, because of its name or because it contains a private key.
+  static final class SecretException extends IOException {
     private static final long serialVersionUID = 1L;
+
+    /// [SkippedFiles#SECRET_FILE] or [SkippedFiles#PRIVATE_KEY].
+    final String reason;
+
+    SecretException(String reason) {
+      super(
+          reason.equals(SkippedFiles.PRIVATE_KEY)
+              ? "it contains a private key or a credential; --allow-secrets imports it"
+              : "files of this name hold credentials; --allow-secrets imports it");
+      this.reason = reason;
+    }
   }
 
   private Secrets() {}

@@ -10,6 +10,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Splits a document at its headings, and a long section where that separates the least. The first
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// rarely repeats its subject.
 ///
 /// Not thread-safe.
-final class Sections {
+public final class Sections {
   /// A passage with the 1-based number of its first `line`, and the `heading` of its section. The
   /// `page` is 0 in a text without pages.
   record Passage(int page, long line, String heading, String text) {}
@@ -40,6 +41,9 @@ final class Sections {
 
   private static final String SPELLINGS = "\u001fs\u001f";
   private static final String ROW = "\u001fr\u001f";
+
+  /// About 250 tokens of English, for the input of a small embedding model.
+  private static final int MAX_CHARS = 1000;
 
   /// A shorter part of a section says too little on its own.
   private static final int MIN_CHARS = 150;
@@ -125,6 +129,24 @@ final class Sections {
     this.syntax = syntax;
   }
 
+  /// Splits the text of a table like a plain document.
+  static List<String> split(String text) {
+    Sections sections = new Sections(Syntax.PLAIN);
+    text.lines().forEach(sections::add);
+    sections.endPassage();
+    return Stream.generate(sections::poll).takeWhile(Objects::nonNull).map(Passage::text).toList();
+  }
+
+  /// Returns whether `text` is longer than a passage.
+  public static boolean isLong(String text) {
+    return text.length() > maxCharsOf(text);
+  }
+
+  /// An ideograph is a token of its own, and a model reads at most 512.
+  private static int maxCharsOf(String text) {
+    return text.codePoints().anyMatch(Character::isIdeographic) ? MAX_CHARS / 2 : MAX_CHARS;
+  }
+
   /// Removes and returns the next complete passage, or returns null if there is none yet.
   @Nullable Passage poll() {
     return ready.poll();
@@ -142,7 +164,7 @@ final class Sections {
 
   void add(String rawLine) {
     lineNumber++;
-    int limit = Math.min(maxChars, Passages.maxCharsOf(rawLine));
+    int limit = Math.min(maxChars, maxCharsOf(rawLine));
     // The header of the pending rows may not fit the lower limit.
     while (syntax == Syntax.EXTRACTED && limit < maxChars && !lead.isEmpty() && !pieces.isEmpty()) {
       cut();

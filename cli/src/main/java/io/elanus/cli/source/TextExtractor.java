@@ -126,10 +126,10 @@ final class TextExtractor implements AutoCloseable {
   }
 
   @Override
-  public void close() throws IOException {
+  public void close() {
     if (worker != null) {
       worker.destroyForcibly();
     }
-    IOUtils.close(spool);
+    IOUtils.closeQuietly(spool);
   }
 }

@@ -6,7 +6,6 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 
 /// Recognizes a file that was cut off, or is still being written. The parsers would return the part
 /// that they can recover, and a synchronization would then remove the rows of the rest.
@@ -16,8 +15,6 @@ final class Truncation {
 
   /// Readers accept a little garbage after the end marker of a PDF file.
   private static final int PDF_TAIL_CHARS = 2 << 10;
-
-  private static final byte[] BINARY_WORD = {'b', 'i', 'n'};
 
   private Truncation() {}
 
@@ -48,9 +45,11 @@ final class Truncation {
       int depth = 0;
       for (int next = in.read(); next >= 0; next = in.read()) {
         if (next == '\\') {
-          if (isBinaryData(in)) {
+          in.mark(3);
+          if (new String(in.readNBytes(3), StandardCharsets.ISO_8859_1).equals("bin")) {
             return false;
           }
+          in.reset();
           in.read();
         } else if (next == '{') {
           depth++;
@@ -60,13 +59,6 @@ final class Truncation {
       }
       return true;
     }
-  }
-
-  private static boolean isBinaryData(InputStream afterBackslash) throws IOException {
-    afterBackslash.mark(BINARY_WORD.length);
-    boolean matches = Arrays.equals(afterBackslash.readNBytes(BINARY_WORD.length), BINARY_WORD);
-    afterBackslash.reset();
-    return matches;
   }
 
   private static String read(Path file, long offset, int length) throws IOException {

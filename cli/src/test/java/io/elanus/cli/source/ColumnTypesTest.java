@@ -90,7 +90,7 @@ class ColumnTypesTest {
   }
 
   private Imported read(byte[] csv, @Nullable CollectionSchema existing) throws IOException {
-    Input input = Input.of(Files.write(directory.resolve("a.csv"), csv), DETECTED, ALL, _ -> {});
+    Input input = new Input(Files.write(directory.resolve("a.csv"), csv), DETECTED, ALL, _ -> {});
     var choices = new SchemaInference.Choices(null, List.of(), null, Map.of(), false, false);
     CollectionSchema schema =
         existing == null

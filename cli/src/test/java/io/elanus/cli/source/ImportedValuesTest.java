@@ -104,13 +104,12 @@ class ImportedValuesTest {
   }
 
   private Imported read(Path file, ReadOptions options, Map<String, DataType> types) {
-    Input input = Input.of(file, options, selection, notes::add);
+    Input input = new Input(file, options, selection, notes::add);
     CollectionSchema schema = infer(input, types).schema("c", /* model= */ null);
     RowConverter converter = new RowConverter(input, schema, types.keySet());
     // Only the passages of documents need their derived keys.
-    try (Input.Cursor cursor = input.open();
-        DerivedFields passages =
-            new DerivedFields(input, schema, converter, /* marksRows= */ false)) {
+    try (Input.Cursor cursor = input.open()) {
+      DerivedFields passages = new DerivedFields(cursor, converter, /* marksRows= */ false);
       List<Row> rows =
           Stream.generate(input.passageColumn() == null ? cursor::next : passages::next)
               .takeWhile(Objects::nonNull)
@@ -368,7 +367,7 @@ class ImportedValuesTest {
   void namesAndSkipsAFileOfADirectoryInAnotherEncoding(String extension) throws IOException {
     Files.writeString(directory.resolve("a." + extension), "text\nKite\n");
     Files.writeString(directory.resolve("b." + extension), "text\nPeña\n", ISO_8859_1);
-    Input input = Input.of(directory, DETECTED, selection, notes::add);
+    Input input = new Input(directory, DETECTED, selection, notes::add);
 
     assertThat(input.fileCount()).isEqualTo(1);
     assertThat(notes).anyMatch(note -> note.matches("skipping .*b\\..*--encoding.*"));
@@ -389,13 +388,13 @@ class ImportedValuesTest {
     Files.writeString(directory.resolve("b." + extension), declaration + "text\nKite\n");
     Path other = directory.resolve("c." + extension);
     Files.writeString(other, declaration + "text\nłąka\n", Charset.forName(encoding));
-    Input input = Input.of(directory, named, selection, notes::add);
+    Input input = new Input(directory, named, selection, notes::add);
 
     assertThat(input.fileCount()).isEqualTo(2);
     assertThat(notes).anyMatch(note -> note.matches("skipping .*c\\..*valid " + encoding + ".*"));
     assertThat(input.inaccessibleSourceOf(extension.equals("csv") ? null : "c." + extension))
         .contains("c." + extension);
-    assertThat(Input.of(other, named, selection, notes::add).fileCount()).isEqualTo(1);
+    assertThat(new Input(other, named, selection, notes::add).fileCount()).isEqualTo(1);
     assertThat(notes).anyMatch(note -> note.matches("warning: .*would garble.*"));
   }
 
@@ -530,7 +529,7 @@ class ImportedValuesTest {
       })
   void skipsNoLineThatMayBeAHeaderOrARow(String lines) throws IOException {
     Path file = Files.writeString(directory.resolve("a.csv"), lines.replace('/', '\n') + "\n");
-    try (Input.Cursor cursor = Input.of(file, DETECTED, selection, notes::add).open()) {
+    try (Input.Cursor cursor = new Input(file, DETECTED, selection, notes::add).open()) {
       assertThat(cursor.next()).isNotNull();
     }
 
@@ -590,13 +589,13 @@ class ImportedValuesTest {
 
   private boolean isEnglish(String csv) throws IOException {
     Path file = Files.writeString(directory.resolve("a.csv"), csv);
-    Input input = Input.of(file, DETECTED, selection, notes::add);
+    Input input = new Input(file, DETECTED, selection, notes::add);
     return infer(input, Map.of()).isEnglish(input);
   }
 
   private String rowsOf(String name, String json) throws IOException {
     Path file = Files.writeString(directory.resolve(name), json.replace('`', '"'));
-    try (Input.Cursor cursor = Input.of(file, DETECTED, selection, notes::add).open()) {
+    try (Input.Cursor cursor = new Input(file, DETECTED, selection, notes::add).open()) {
       return Stream.generate(cursor::next)
           .takeWhile(Objects::nonNull)
           .map(row -> row.values().toString().replace("\"", ""))

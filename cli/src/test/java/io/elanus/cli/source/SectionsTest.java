@@ -128,7 +128,7 @@ final class SectionsTest {
     String text = "A wellknown\u001fs\u001fwell-known\nbird.\n";
 
     assertThat(texts(Syntax.EXTRACTED, text)).containsExactly("A wellknown\nbird.\n(well-known)");
-    assertThat(texts(Syntax.EXTRACTED, text.repeat(200))).noneMatch(Passages::isLong);
+    assertThat(texts(Syntax.EXTRACTED, text.repeat(200))).noneMatch(Sections::isLong);
   }
 
   private static List<String> sheet(String rows) {
@@ -146,7 +146,7 @@ final class SectionsTest {
         .hasSizeGreaterThan(3)
         .allMatch(text -> text.contains("| Bird | Span | Mass | Food |\n|  | 85 |  | Mice. |"))
         .allMatch(text -> text.endsWith("Mice. |"))
-        .noneMatch(Passages::isLong);
+        .noneMatch(Sections::isLong);
   }
 
   @ParameterizedTest
@@ -220,7 +220,7 @@ final class SectionsTest {
   void aRowThatExceedsAPassageNamesItsColumns() {
     assertThat(sheet("Bird\tNotes\tSpan\nKite\t" + PARAGRAPH.repeat(5) + "\t85"))
         .allMatch(text -> text.startsWith("Birds\n| Bird | Notes | Span |"))
-        .noneMatch(Passages::isLong)
+        .noneMatch(Sections::isLong)
         .anyMatch(text -> text.endsWith("\nSpan: 85"));
   }
 
@@ -228,7 +228,7 @@ final class SectionsTest {
   void aHeaderThatExceedsAPassageIsRepeatedByItsNames() {
     List<String> texts = sheet(cells("name", 300) + "\n" + cells("value", 300));
 
-    assertThat(texts).noneMatch(Passages::isLong);
+    assertThat(texts).noneMatch(Sections::isLong);
     assertThat(texts.getLast()).startsWith("Birds\nname0: value0\n").endsWith("name299: value299");
   }
 
@@ -236,7 +236,7 @@ final class SectionsTest {
   void aHeaderFitsTheShorterPassagesOfIdeographs() {
     String rows = cells("name", 60) + "\n" + (cells("", 60) + "\n").repeat(60);
 
-    assertThat(sheet(rows + "鸢\t1\n" + rows)).noneMatch(Passages::isLong);
+    assertThat(sheet(rows + "鸢\t1\n" + rows)).noneMatch(Sections::isLong);
   }
 
   @Test
@@ -270,7 +270,7 @@ final class SectionsTest {
 
       List<String> texts = texts(syntax, text.toString());
 
-      assertThat(texts).noneMatch(Passages::isLong);
+      assertThat(texts).noneMatch(Sections::isLong);
       assertThat(String.join("\n", texts))
           .contains(
               Stream.iterate(0, word -> word < 100, word -> word + 1)
@@ -310,7 +310,7 @@ final class SectionsTest {
   void theTextOfATableIsSplitWithoutLoss() {
     String text = PARAGRAPH.repeat(9);
 
-    assertThat(String.join(" ", Passages.split(text))).isEqualTo(text);
-    assertThat(Passages.split("西".repeat(900))).map(String::length).containsExactly(400, 400, 100);
+    assertThat(String.join(" ", Sections.split(text))).isEqualTo(text);
+    assertThat(Sections.split("西".repeat(900))).map(String::length).containsExactly(400, 400, 100);
   }
 }

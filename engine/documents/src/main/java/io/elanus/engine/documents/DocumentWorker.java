@@ -70,13 +70,7 @@ public final class DocumentWorker {
       try {
         response = extract(parser, Path.of(file), encoding);
         out.writeBoolean(true);
-      } catch (IOException
-          | SAXException
-          | TikaException
-          | RuntimeException
-          | StackOverflowError
-          | AssertionError
-          | LinkageError e) {
+      } catch (Exception | StackOverflowError | AssertionError | LinkageError e) {
         response = reasonOf(e);
         out.writeBoolean(false);
       }

@@ -3,6 +3,7 @@ package io.elanus.engine.documents;
 import java.text.Normalizer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.apache.tika.sax.XHTMLContentHandler;
@@ -40,7 +41,6 @@ final class ExtractedText extends DefaultHandler {
 
   private final StringBuilder line = new StringBuilder();
   private int kind = Line.TEXT;
-  private int cellStart;
   private long chars;
   private boolean isAnnotation;
   private boolean followsEmptyRow;
@@ -124,23 +124,22 @@ final class ExtractedText extends DefaultHandler {
     if (!line.toString().isBlank()) {
       endLine();
     } else if (kind == Line.ROW) {
-      addEmptyRow();
+      followsEmptyRow = true;
     }
     line.setLength(0);
-    cellStart = 0;
     hasEndedLine = true;
     kind = next;
   }
 
-  /// Notes an empty row of a sheet, which often separates the titles from the table.
-  void addEmptyRow() {
-    followsEmptyRow = true;
-  }
-
-  void endCell() {
-    checkLength(++chars);
-    line.replace(cellStart, line.length(), Line.onOneLine(line.substring(cellStart)) + "\t");
-    cellStart = line.length();
+  /// Adds a row of a sheet, given its values by the index of their column. An empty one is noted,
+  /// because it often separates the titles from the table.
+  void addRow(Map<Integer, String> cells) {
+    startLine(Line.ROW);
+    int last = cells.keySet().stream().max(Integer::compare).orElse(-1);
+    for (int column = 0; column <= last; column++) {
+      append(Line.onOneLine(cells.getOrDefault(column, "")) + "\t");
+    }
+    startLine(Line.TEXT);
   }
 
   void append(String part) {

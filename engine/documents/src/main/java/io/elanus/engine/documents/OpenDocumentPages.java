@@ -3,10 +3,10 @@ package io.elanus.engine.documents;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.UnaryOperator;
@@ -32,7 +32,6 @@ final class OpenDocumentPages extends DefaultHandler {
 
   private final ExtractedText text;
   private final StringBuilder content = new StringBuilder();
-  private final List<String> cells = new ArrayList<>();
   private final Set<String> hiddenStyles = new HashSet<>();
   private String style = "";
   private UnaryOperator<String> cellText = shown -> shown;
@@ -44,9 +43,11 @@ final class OpenDocumentPages extends DefaultHandler {
   private int paragraphs;
   private int rowRepeats;
   private int cellRepeats;
+  private int column;
 
-  /// Empty cells are added only before a value, because a row ends with thousands of them.
-  private int emptyCells;
+  /// The values of the row by their column. It ends with thousands of empty cells, which are
+  /// omitted.
+  private final Map<Integer, String> cells = new HashMap<>();
 
   private OpenDocumentPages(ExtractedText text) {
     this.text = text;
@@ -129,7 +130,7 @@ final class OpenDocumentPages extends DefaultHandler {
       endRow();
     } else if (isOfSheet(uri) && name.endsWith("table-cell")) {
       String shown = takeContent();
-      endCell(isHidden ? "" : cellText.apply(shown));
+      endCell(isHidden ? "" : Line.onOneLine(cellText.apply(shown)));
     }
   }
 
@@ -157,32 +158,21 @@ final class OpenDocumentPages extends DefaultHandler {
   }
 
   private void endCell(String value) {
-    if (value.isBlank()) {
-      emptyCells = Math.min(MAX_COLUMNS, emptyCells + cellRepeats);
-      return;
+    for (int i = 0; i < cellRepeats && !value.isEmpty(); i++) {
+      if (column + i >= MAX_COLUMNS) {
+        throw new IllegalStateException("it has more than " + MAX_COLUMNS + " columns");
+      }
+      cells.put(column + i, value);
     }
-    cells.addAll(Collections.nCopies(emptyCells, ""));
-    cells.addAll(Collections.nCopies(cellRepeats, value));
-    emptyCells = 0;
-    if (cells.size() > MAX_COLUMNS) {
-      throw new IllegalStateException("it has more than " + MAX_COLUMNS + " columns");
-    }
+    column = Math.min(MAX_COLUMNS, column + cellRepeats);
   }
 
   private void endRow() {
-    if (cells.isEmpty()) {
-      text.addEmptyRow();
-    }
-    for (int i = 0; i < rowRepeats && !cells.isEmpty(); i++) {
-      text.startLine(Line.ROW);
-      for (String cell : cells) {
-        text.append(cell);
-        text.endCell();
-      }
-      text.startLine(Line.TEXT);
+    for (int i = 0; i < (cells.isEmpty() ? 1 : rowRepeats); i++) {
+      text.addRow(cells);
     }
     cells.clear();
-    emptyCells = 0;
+    column = 0;
     isInRow = false;
   }
 }

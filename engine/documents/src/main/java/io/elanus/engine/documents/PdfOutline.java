@@ -3,6 +3,7 @@ package io.elanus.engine.documents;
 import java.awt.geom.Rectangle2D;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -138,13 +139,10 @@ final class PdfOutline {
       int from = starts[bookmark.page];
       List<Match> matches = matches(bookmark.title, page, from);
       int position = matches.size() == 1 ? from : Math.max(from, lineAt(bookmark, page));
-      Match match = new Match(position, position, bookmark.title);
-      for (Match each : matches.reversed()) {
-        if (match.start == match.end
-            || Math.abs(each.start - position) <= Math.abs(match.start - position)) {
-          match = each;
-        }
-      }
+      Match match =
+          matches.stream()
+              .min(Comparator.comparingInt(each -> Math.abs(each.start - position)))
+              .orElse(new Match(position, position, bookmark.title));
       page.subList(match.start, match.end).clear();
       // A running header would otherwise be a passage of the previous section.
       boolean isAtTop =

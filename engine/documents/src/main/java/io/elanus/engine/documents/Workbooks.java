@@ -64,8 +64,9 @@ final class Workbooks extends DefaultHandler {
   private int row;
   private int column;
 
-  /// The number of cells of the current row that are in the text.
-  private int written;
+  /// The values of the row by their column. A formatted row has thousands of empty cells, which are
+  /// omitted.
+  private final Map<Integer, String> cells = new HashMap<>();
 
   private Workbooks(ExtractedText text) {
     this.text = text;
@@ -104,11 +105,11 @@ final class Workbooks extends DefaultHandler {
   }
 
   private void readXls(Sheet sheet) {
-    for (Row cells : sheet) {
-      startRow(cells.getRowNum() + 1);
-      cells.forEach(cell -> addCell(cell.getColumnIndex(), textOf(cell)));
+    for (Row each : sheet) {
+      startRow(each.getRowNum() + 1);
+      each.forEach(cell -> addCell(cell.getColumnIndex(), textOf(cell)));
+      text.addRow(cells);
     }
-    text.startLine(Line.TEXT);
     for (Object shape : Objects.requireNonNullElse(sheet.getDrawingPatriarch(), List.of())) {
       // Comments are text boxes too.
       if (shape instanceof HSSFTextbox box && box.getString() != null) {
@@ -181,12 +182,7 @@ final class Workbooks extends DefaultHandler {
       case "cellXfs" -> isInStyles = true;
       case "xf" -> styles.addAll(isInStyles ? List.of(formatId) : List.of());
       case "sheetData" -> row = 0;
-      case "row" -> {
-        // A drawing has such an element too.
-        if (uri.contains("spreadsheetml")) {
-          startRow(place == null ? row + 1 : Integer.parseInt(place));
-        }
-      }
+      case "row" -> startRow(place == null ? row + 1 : Integer.parseInt(place));
       case "c" -> {
         cellType = given.getOrDefault("t", "n");
         style = Integer.parseInt(given.getOrDefault("s", "0"));
@@ -213,7 +209,8 @@ final class Workbooks extends DefaultHandler {
       case "si" -> strings.add(takeValue());
       case "c" -> addCell(column, value.isEmpty() ? "" : textOfCell(takeValue()));
       case "comment", "p" -> text.append(takeValue() + "\n");
-      case "sheetData" -> text.startLine(Line.TEXT);
+      // A drawing has such an element too, which only makes an empty row.
+      case "row" -> text.addRow(cells);
       case "cellXfs" -> isInStyles = false;
       case "rPh" -> isPhonetic = false;
       default -> {}
@@ -239,20 +236,17 @@ final class Workbooks extends DefaultHandler {
   }
 
   private void startRow(int number) {
-    text.startLine(Line.ROW);
     if (number > row + 1) {
-      text.addEmptyRow();
+      text.addRow(Map.of());
     }
     row = number;
     column = 0;
-    written = 0;
+    cells.clear();
   }
 
   private void addCell(int index, String content) {
-    // Empty cells are added only before a value, because a formatted row has thousands of them.
-    for (; !content.isEmpty() && written <= index; written++) {
-      text.append(written == index ? content : "");
-      text.endCell();
+    if (!content.isEmpty()) {
+      cells.put(index, content);
     }
     column = index + 1;
   }

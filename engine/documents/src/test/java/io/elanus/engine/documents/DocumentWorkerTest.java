@@ -467,6 +467,15 @@ final class DocumentWorkerTest {
         .containsExactly("\f", "\f", "@1@Birds", "@r@\t" + text + "\tKite", "Guessed");
   }
 
+  @Test
+  void cellsOfAnXlsxFileKeepTheirColumnsInAnyOrder() throws Exception {
+    // Ends the cell B1, and puts A1 and D1 after it.
+    String cells = "2</v></c><c r='A1'><v>1</v></c><c r='D1'><v>4";
+
+    assertThat(linesOf(xlsx(cells, "General", /* countsFrom1904= */ false)))
+        .contains("@r@1\t2\t\t4\tKite");
+  }
+
   @ParameterizedTest
   @CsvSource({
     "46525, 31, reserved-0x1F, 2027-05-18",
