@@ -26,7 +26,7 @@ class LocalObjectStoreTest extends PersistentObjectStoreContract {
     }
   }
 
-  /// Moves `name` out of the store, and links it as the security guide describes.
+  /// Moves `name` out of the store, and links it as the hardening guide describes.
   private void moveAndLink(String name) throws IOException {
     Path moved = Files.move(directory.resolve(name), directory.resolve("moved"));
     Files.writeString(moved.resolve(".elanus-owner"), directory.toString());

@@ -1,4 +1,4 @@
-/// Runs background tasks on DataNodes (docs/internals/memory-management.md#background-tasks).
+/// Runs background tasks on DataNodes (docs/internals/scheduling.md#background-tasks).
 ///
 /// A kind of work plans [Task]s and passes them to the [TaskRunner]. [TaskQueue] decides when and
 /// where a task runs, [AttemptTracker] what its failures mean, and [TaskRun] takes it from one
