@@ -3,7 +3,7 @@
 responses and processes of the cluster are killed.
 
 Each program in writers/ reads lines `COLLECTION KEY N`, writes N to the row with one call, which it repeats until it succeeds,
-and prints the line with the key that was written. A collection without a policy shows that the faults do cause duplicates.
+and prints the line with the key that was written. A collection that allows duplicate keys shows that the faults do cause duplicates.
 Requires pymilvus, Maven, npm, HAProxy and the stores of `elanus cluster`.
 """
 import collections
@@ -27,7 +27,7 @@ ROLES = {"coordinator": 1, "streamingnode": 2, "querynode": 1, "datanode": 1, "p
 VICTIMS = "streamingnode-1", "proxy-1", "streamingnode-2", "proxy-2", "coordinator-1"
 REQUEST_IDS = {"elanus.write.idempotentRequestIds": "true"}
 PROPERTIES = {"replaced": {"elanus.insert.onConflict": "replace"}, "skipped": {"elanus.insert.onConflict": "skip"},
-              "generated": REQUEST_IDS, "appended": REQUEST_IDS, "plain": {}}
+              "generated": REQUEST_IDS, "appended": REQUEST_IDS, "plain": {"elanus.insert.onConflict": "allow"}}
 ARRAYS = 500
 STALL_SECONDS = 180
 
