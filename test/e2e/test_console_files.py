@@ -414,6 +414,21 @@ def test_a_table_as_spreadsheets_save_it_gets_the_values_that_the_command_stores
             sorted([each[name] for name in names] for each in imported), f"seed {SEED}: {content}"
 
 
+@pytest.mark.parametrize(("field", "table"), [
+    ("all_text", 'id,name,city,price,tags\n{0}1,Lamp,Łódź,5.5,"[""red"", ""Lamp""]"\n{0}2,Big chair,,7,[]\n'),
+    ("row_text", "id,year,count\n{0}1,2025,3\n{0}2,2026,\n")], ids=["strings", "numbers"])
+def test_rows_added_to_an_imported_table_get_its_searchable_text(page: Page, site: Server, tmp_path: Path, field: str, table: str) -> None:
+    (tmp_path / "a.csv").write_text(table.format(1))
+    site.run("import", tmp_path / "a.csv", "--collection", field, "--model", "none")
+    visit(page, site, f"collection?db=default&name={field}")
+    choose_file(page, "b.csv", table.format(2))
+    add(page, 2)
+    rows = site.rest("entities/query", collectionName=field, outputFields=["id", field], limit=10, consistencyLevel="Strong")
+    texts = {row["id"]: row[field] for row in rows}
+    assert [texts[21], texts[22]] == [texts[key].replace(f"id: {key}", f"id: {key + 10}") for key in (11, 12)]
+    assert all(texts.values())
+
+
 def test_an_edited_row_is_not_added_again(page: Page, site: Server) -> None:
     shop = Shop(site, "edits", {"fieldName": "price", "dataType": "Double", "nullable": True}).open(page)
     dialog = choose_file(page, "a.csv", "text,price\na,1.10\n")

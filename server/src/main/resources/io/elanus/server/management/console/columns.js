@@ -4,6 +4,7 @@ import * as api from './api.js';
 import {profileColumns, typeOf} from './column-types.js';
 import {readTable} from './files.js';
 import {excerpt} from './text.js';
+import {isJoined} from './ui.js';
 import {parseExactly} from './values.js';
 
 /** The types that a dynamic key can be given. */
@@ -20,6 +21,9 @@ export function inputFields(collection) {
 }
 
 export const isRequired = field => !api.isOptional(field) && !field.autoId && !field.isFunctionOutput;
+
+/** Returns whether `elanus import` computes the field from the other columns of a row, so that a file need not have it. */
+export const isDerivedText = field => isJoined(field) || field.description?.startsWith("the row's columns as text");
 
 /** Returns the name of the field that `elanus import` makes of a column, in lower case and without leading underscores. */
 const looseName = column => column.trim().normalize('NFKD').replace(/(?<=[A-Za-z])\p{M}+/gu, '').normalize('NFC')
@@ -86,7 +90,7 @@ function dynamicType(profile, stored, isCsv) {
  */
 export function planColumns({isCsv, profiles, stored}, collection, choices) {
   const matches = fieldsByColumn([...profiles.keys()], collection);
-  const missing = inputFields(collection).filter(field => isRequired(field) && ![...matches.values()].includes(field));
+  const missing = inputFields(collection).filter(field => isRequired(field) && !isDerivedText(field) && ![...matches.values()].includes(field));
   const columns = [...profiles].map(([name, profile]) => {
     const {fills, type, converts} = choices.get(name) ?? {}, field = matches.get(name) ?? missing.find(each => each.name === fills);
     const storedType = field ? undefined : stored.types.get(name);

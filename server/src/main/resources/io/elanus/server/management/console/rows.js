@@ -2,9 +2,9 @@
 
 import * as api from './api.js';
 import {fitsBits, fitsDouble, isInteger, isNullMarker, isWhole, parseCell} from './column-types.js';
-import {inputFields, isRequired} from './columns.js';
+import {inputFields, isDerivedText, isRequired} from './columns.js';
 import {byteLength, excerpt} from './text.js';
-import {bytes, number} from './ui.js';
+import {bytes, isJoined, number} from './ui.js';
 import {parseExactly} from './values.js';
 
 /** Keeps a request below the management port's limit of 1 MB. */
@@ -116,6 +116,22 @@ export function convert(column, value, isCsv) {
   return JSON.isRawJSON(parsed) ? value : parsed;
 }
 
+function stringsOf(value) {
+  if (typeof value === 'string') return [value];
+  return value === null || JSON.isRawJSON(value) ? [] : Object.values(value).flatMap(stringsOf);
+}
+
+/** Returns what `elanus import` stores in a field for which isDerivedText holds. Each cell has its `column`, `raw` value and `value`. */
+function derivedText(field, cells) {
+  const ascending = (a, b) => (a > b) - (a < b), present = cells.filter(cell => cell.value !== null);
+  if (!isJoined(field)) {
+    return present.sort((a, b) => ascending(a.column.name, b.column.name))
+      .map(({column, raw}) => `${column.name}: ${typeof raw === 'string' ? raw : JSON.stringify(raw)}`).join(', ');
+  }
+  const strings = present.flatMap(({column, value}) => stringsOf(column.field?.type === 'JSON' ? JSON.parse(value) : value));
+  return [...new Set(strings)].sort((a, b) => a.length - b.length || ascending(a, b)).join('\n').trim();
+}
+
 /** Returns a hash of 63 bits. The browser's own digests are unavailable on a page that has neither TLS nor a loopback address. */
 function hash(text) {
   let high = 0x9e3779b9, low = 0x85ebca6b;
@@ -135,13 +151,15 @@ export function toRows(table, collection, columns) {
   const fields = inputFields(collection), required = fields.filter(isRequired), keyField = fields.find(field => field.primaryKey);
   const embedded = new Set(api.embeddedFields(collection)), byName = new Map(columns.map(column => [column.name, column]));
   const targetOf = name => byName.get(name).field?.name ?? name;
-  const linesByKey = new Map(), copies = new Map();
+  const derived = fields.find(isDerivedText), linesByKey = new Map(), copies = new Map();
   const toRow = ({line, entries}) => {
-    const row = new Map();
+    const row = new Map(), cells = [];
     for (const [name, raw] of entries) {
       const column = byName.get(name), value = convert(column, raw, table.isCsv);
       if (value !== null || (!table.isCsv && (!column.field || column.field.nullable))) row.set(targetOf(name), value);
+      cells.push({column, raw, value});
     }
+    if (derived && !row.has(derived.name)) row.set(derived.name, derivedText(derived, cells));
     for (const field of required) {
       const mayBeEmpty = field.type === 'VarChar' && !field.primaryKey && !embedded.has(field.name);
       if (mayBeEmpty && table.isCsv && !row.has(field.name)) row.set(field.name, '');
