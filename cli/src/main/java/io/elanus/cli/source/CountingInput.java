@@ -87,7 +87,7 @@ final class CountingInput extends FilterInputStream {
 
   /// Returns the complaint about a [#MALFORMED] character from the [#reader].
   String malformed() {
-    return "the text is not valid %s; name its encoding with --encoding, such as windows-1252"
+    return "the text is not valid %s; name its encoding with --encoding, such as windows-1252 for Western or windows-1250 for Central European text"
         .formatted(encoding);
   }
 
