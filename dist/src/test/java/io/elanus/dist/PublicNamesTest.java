@@ -32,6 +32,9 @@ class PublicNamesTest {
           .forEach(option -> names.add("command " + command + " " + option));
     }
     Files.write(Path.of("target/public-names.txt"), names);
+    // A setting may leave the reference, but must still be accepted.
+    UserSettings.declared(ServerKind.CLUSTER)
+        .forEach(setting -> names.add("setting " + setting.key().value()));
 
     try (Stream<Path> releases = Files.list(Path.of("src/test/golden"))) {
       assertThat(releases)

@@ -9,8 +9,8 @@ import java.lang.annotation.Target;
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.RECORD_COMPONENT, ElementType.PARAMETER, ElementType.FIELD})
 public @interface Key {
-  /// The [#doc] of a setting that only tests and launchers set. It is not in the settings
-  /// reference, and may change.
+  /// The [#doc] of a setting that only tunes internals, or that only tests and launchers set. It is
+  /// not in the settings reference, and may change unless a release has documented it.
   String INTERNAL = "";
 
   /// The name of the setting, for example `common.gracefulTime`.

@@ -30,10 +30,11 @@ public record PortConfig(
             unit = "ms",
             doc = "Timeout of a REST request without a `Request-Timeout` header.")
         Duration httpTimeout,
+    // Number of network threads. 0 selects half the cores, but at least one.
     @Key(
             value = "proxy.netThreads",
             min = "0",
             max = "1024",
             defaultValue = "0",
-            doc = "Number of network threads. 0 selects half the cores, but at least one.")
+            doc = Key.INTERNAL)
         int netThreads) {}

@@ -15,9 +15,10 @@ public record QueryConfig(
                 "Maximum time by which a guarantee timestamp may be ahead of a shard's"
                     + " ServiceTime. Reads beyond it are rejected immediately.")
         Duration maxTimestampLag,
+    // Maximum number of reads per shard that wait for their guarantee timestamp.
     @Key(
             value = "queryNode.scheduler.unsolvedQueueSize",
             defaultValue = "10240",
             unit = "reads",
-            doc = "Maximum number of reads per shard that wait for their guarantee timestamp.")
+            doc = Key.INTERNAL)
         int waitingReads) {}

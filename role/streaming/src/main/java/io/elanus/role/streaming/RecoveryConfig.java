@@ -5,11 +5,10 @@ import java.time.Duration;
 
 /// Settings for the recovery checkpoints of a PChannel.
 public record RecoveryConfig(
+    // Interval at which a PChannel's state is persisted, if it changed, and its WAL is truncated.
     @Key(
             value = "streaming.walRecovery.persistInterval",
             unit = "s",
             defaultValue = "10s",
-            doc =
-                "Interval at which a PChannel's state is persisted, if it changed, and its"
-                    + " WAL is truncated.")
+            doc = Key.INTERNAL)
         Duration persistInterval) {}

@@ -49,20 +49,21 @@ public record CoordConfig(
                   "Whether PChannels move to balance the StreamingNodes. If not, they move only"
                       + " when their node stops or fails.")
           boolean allowRebalance,
+      // Interval at which the balance of the PChannels is checked. It is also checked shortly after
+      // a StreamingNode joins.
       @Key(
               value = "streaming.walBalancer.triggerInterval",
               unit = "s",
               defaultValue = "5s",
-              doc =
-                  "Interval at which the balance of the PChannels is checked. It is also checked"
-                      + " shortly after a StreamingNode joins.")
+              doc = Key.INTERNAL)
           Duration balanceInterval,
+      // Minimum time between two moves of a PChannel because of its load.
       @Key(
               value = "streaming.walBalancer.balancePolicy.minRebalanceIntervalThreshold",
               min = "0",
               unit = "s",
               defaultValue = "1m",
-              doc = "Minimum time between two moves of a PChannel because of its load.")
+              doc = Key.INTERNAL)
           Duration cooldown) {
     /// Returns the common prefix of all PChannel names.
     public String prefix() {
@@ -241,17 +242,19 @@ public record CoordConfig(
 
   /// Broadcast concurrency and tombstone retention.
   public record Broadcasts(
+      // Concurrent broadcast appends per CPU. The total is at least 256.
       @Key(
               value = "streaming.walBroadcaster.concurrencyRatio",
               defaultValue = "4",
-              doc = "Concurrent broadcast appends per CPU. The total is at least 256.")
+              doc = Key.INTERNAL)
           int concurrencyRatio,
+      // Interval between checks for expired tombstones.
       @Key(
               // The misspelling is Milvus's.
               value = "streaming.walBroadcaster.tombstone.checkInternal",
               unit = "s",
               defaultValue = "5m",
-              doc = "Interval between checks for expired tombstones.",
+              doc = Key.INTERNAL,
               aliases = "streaming.walBroadcaster.tombstone.checkInterval")
           Duration tombstoneCheckInterval,
       @Key(

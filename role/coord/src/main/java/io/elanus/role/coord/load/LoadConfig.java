@@ -15,19 +15,15 @@ public record LoadConfig(
                     + " is retried. A move outside a drain waits half as long for the new node to warm"
                     + " its cache.")
         Duration segmentTimeout,
+    // Timeout for watching a shard or updating its view, after which the call is retried.
     @Key(
             value = "queryCoord.channelTaskTimeout",
             unit = "ms",
             defaultValue = "60s",
-            doc =
-                "Timeout for watching a shard or updating its view, after which the call is"
-                    + " retried.")
+            doc = Key.INTERNAL)
         Duration channelTimeout,
-    @Key(
-            value = "queryCoord.checkInterval",
-            unit = "ms",
-            defaultValue = "1s",
-            doc = "Interval between checks of resource groups and of the segment balance.")
+    // Interval between checks of resource groups and of the segment balance.
+    @Key(value = "queryCoord.checkInterval", unit = "ms", defaultValue = "1s", doc = Key.INTERNAL)
         Duration checkInterval,
     @Key(
             value = "queryCoord.autoBalance",

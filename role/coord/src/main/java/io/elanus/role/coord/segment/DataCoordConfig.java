@@ -71,11 +71,12 @@ public record DataCoordConfig(
                       + " codes are merged up to 16 GB, unless it is below the default.",
               unit = "MB")
           long targetMb,
+      // Number of small segments in one partition and shard that triggers a merge.
       @Key(
               value = "dataCoord.compaction.min.segment",
               min = "2",
               defaultValue = "4",
-              doc = "Number of small segments in one partition and shard that triggers a merge.")
+              doc = Key.INTERNAL)
           int minInputs,
       @Key(
               value = "dataCoord.compaction.single.ratio.threshold",
@@ -83,12 +84,12 @@ public record DataCoordConfig(
               defaultValue = "0.2",
               doc = "Ratio of deleted rows at which a segment is rewritten.")
           double deletedRatio,
+      // Number of a shard's delta logs above which they are matched against its segments without
+      // waiting for the retention time.
       @Key(
               value = "dataCoord.compaction.single.deltalog.maxnum",
               defaultValue = "16",
-              doc =
-                  "Number of a shard's delta logs above which they are matched against its segments"
-                      + " without waiting for the retention time.")
+              doc = Key.INTERNAL)
           int maxDeltas,
       // The delay between a flush and the check for segments to compact.
       @Key(

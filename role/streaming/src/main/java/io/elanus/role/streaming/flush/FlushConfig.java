@@ -7,32 +7,33 @@ import java.time.Duration;
 ///
 /// @param sealSizeMb the size of a full segment, from which the bounds of a replay are derived
 public record FlushConfig(
+    // Number of buffered deletes at which a shard flushes them to a delta log.
     @Key(
             value = "streaming.flush.l0.maxRowNum",
             defaultValue = "500000",
             unit = "rows",
-            doc = "Number of buffered deletes at which a shard flushes them to a delta log.")
+            doc = Key.INTERNAL)
         int deltaMaxRows,
+    // Size of buffered deletes at which a shard flushes them to a delta log.
     @Key(
             value = "dataNode.segment.deleteBufBytes",
             defaultValue = "16777216",
             unit = "bytes",
-            doc = "Size of buffered deletes at which a shard flushes them to a delta log.")
+            doc = Key.INTERNAL)
         long deltaMaxBytes,
+    // Age of the oldest buffered delete at which a shard flushes its deletes to a delta log.
     @Key(
             value = "streaming.flush.l0.maxLifetime",
             unit = "s",
             defaultValue = "10m",
-            doc =
-                "Age of the oldest buffered delete at which a shard flushes its deletes to a"
-                    + " delta log.")
+            doc = Key.INTERNAL)
         Duration deltaMaxAge,
+    // Interval at which shard checkpoints are reported if they advanced without a flush.
     @Key(
             value = "dataNode.channel.updateChannelCheckpointInterval",
             defaultValue = "60",
             unit = "s",
-            doc =
-                "Interval at which shard checkpoints are reported if they advanced without a flush.")
+            doc = Key.INTERNAL)
         Duration checkpointInterval,
     @Key(
             value = "elanus.idle.timeout",

@@ -9,11 +9,8 @@ import java.time.Duration;
 ///   rejected
 /// @param sealCheckInterval how often growing segments are checked for age and idle time
 public record SequencerConfig(
-    @Key(
-            value = "proxy.timeTickInterval",
-            defaultValue = "200",
-            unit = "ms",
-            doc = "Interval at which time ticks are published to readers that do not request one.")
+    // Interval at which time ticks are published to readers that do not request one.
+    @Key(value = "proxy.timeTickInterval", defaultValue = "200", unit = "ms", doc = Key.INTERNAL)
         Duration tickInterval,
     @Key(value = "elanus.streaming.maxQueuedAppends", defaultValue = "16384", doc = Key.INTERNAL)
         int maxQueuedAppends,

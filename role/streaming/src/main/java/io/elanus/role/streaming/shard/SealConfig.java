@@ -17,31 +17,34 @@ public record SealConfig(
         long maxSizeMb,
     @Key(value = "elanus.streaming.sealSizeMb", defaultValue = "64", doc = Key.INTERNAL)
         long sealSizeMb,
+    // Time without inserts after which a sufficiently large growing segment is sealed.
     @Key(
             value = "dataCoord.segment.maxIdleTime",
             defaultValue = "600",
             unit = "s",
-            doc =
-                "Time without inserts after which a sufficiently large growing segment is sealed.")
+            doc = Key.INTERNAL)
         Duration maxIdleTime,
+    // Minimum size for a growing segment to be sealed when idle.
     @Key(
             value = "dataCoord.segment.minSizeFromIdleToSealed",
             min = "0",
             defaultValue = "16",
             unit = "MB",
-            doc = "Minimum size for a growing segment to be sealed when idle.")
+            doc = Key.INTERNAL)
         long minIdleSizeMb,
+    // Age at which a growing segment is sealed.
     @Key(
             value = "dataCoord.segment.maxLife",
             defaultValue = "86400",
             unit = "s",
-            doc = "Age at which a growing segment is sealed.")
+            doc = Key.INTERNAL)
         Duration maxLife,
+    // Total size of a shard's growing segments at which the largest one is sealed.
     @Key(
             value = "dataCoord.sealPolicy.channel.growingSegmentsMemSize",
             defaultValue = "4096",
             unit = "MB",
-            doc = "Total size of a shard's growing segments at which the largest one is sealed.")
+            doc = Key.INTERNAL)
         long shardGrowingMb,
     @Key(value = "elanus.streaming.maxReplayMb", defaultValue = "2048", doc = Key.INTERNAL)
         long maxReplayMb,

@@ -8,12 +8,9 @@ import java.util.Locale;
 ///
 /// @param readChunkKb the size of each WAL read by a reader that is catching up
 public record TailConfig(
-    @Key(
-            value = "streaming.walWriteAheadBuffer.capacity",
-            defaultValue = "64m",
-            doc =
-                "Maximum size of confirmed messages cached per PChannel for lagging readers,"
-                    + " subject to the memory budget.")
+    // Maximum size of confirmed messages cached per PChannel for lagging readers, subject to the
+    // memory budget.
+    @Key(value = "streaming.walWriteAheadBuffer.capacity", defaultValue = "64m", doc = Key.INTERNAL)
         String capacity,
     @Key(
             value = "elanus.streaming.readChunkKb",
