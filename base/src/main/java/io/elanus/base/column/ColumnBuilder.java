@@ -11,7 +11,6 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Builds a heap-backed [Column] row by row. Each `add` method appends one row and must match the
@@ -211,16 +210,6 @@ public final class ColumnBuilder {
       default -> throw new IllegalStateException(type + " is not a floating-point vector type");
     }
     size += width;
-    endRow(true);
-  }
-
-  /// Appends float32 values as one row of a variable-width column.
-  public void addFloats(List<Float> values) {
-    ensureCapacity(Math.multiplyExact(4, values.size()));
-    for (float value : values) {
-      INT.set(data, size, Float.floatToRawIntBits(value));
-      size += 4;
-    }
     endRow(true);
   }
 

@@ -91,7 +91,7 @@ class ElementSearchTest {
         price.addInteger(element.price);
         name.addString("p" + element.price % 3);
       }
-      vectors.addFloats(numbers);
+      vectors.addBytes(TestColumns.floats(numbers));
       prices.addBytes(price.finish());
       names.addBytes(name.finish());
     }

@@ -79,7 +79,7 @@ class EmbeddingListIndexTest {
         double noise = random.nextGaussian();
         numbers.add((float) (spread == 0 ? noise : center[i % DIM] + spread * noise));
       }
-      out.addFloats(numbers);
+      out.addBytes(TestColumns.floats(numbers));
     }
     return out.build();
   }

@@ -49,7 +49,7 @@ class MaxSimSearchTest {
 
   private static Column column(List<List<Float>> lists) {
     ColumnBuilder out = new ColumnBuilder(DataType.ARRAY_OF_VECTOR, DIM, lists.size());
-    lists.forEach(out::addFloats);
+    lists.forEach(list -> out.addBytes(TestColumns.floats(list)));
     return out.build();
   }
 

@@ -17,6 +17,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.wire.message.BroadcastHeader;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.message.MessageHeader;
 import io.elanus.wire.message.MessageType;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.message.WriteHeader;
@@ -119,12 +120,17 @@ public final class StreamingFixtures {
 
   static WalMessage broadcast(long id, WalMessage message) {
     boolean ackSyncUp = message.type().acks() == MessageType.Acks.SYNC_UP;
+    MessageHeader header = message.header();
     return message.withHeader(
-        message
-            .header()
-            .withBroadcast(
-                new BroadcastHeader(
-                    new BroadcastId(id), List.of(message.vchannel()), List.of(), ackSyncUp)));
+        new MessageHeader(
+            header.vchannel(),
+            header.timeTick(),
+            header.lastConfirmed(),
+            header.txnId(),
+            new BroadcastHeader(
+                new BroadcastId(id), List.of(message.vchannel()), List.of(), ackSyncUp),
+            header.replicate(),
+            header.properties()));
   }
 
   /// Returns `message` tagged as part of a proxy's write.

@@ -84,11 +84,6 @@ public record MessageHeader(
         vchannel, timeTick, lastConfirmed, id, broadcast, replicate, properties);
   }
 
-  public MessageHeader withBroadcast(BroadcastHeader header) {
-    return new MessageHeader(
-        vchannel, timeTick, lastConfirmed, txnId, header, replicate, properties);
-  }
-
   public MessageHeader withVChannel(VChannel target) {
     return new MessageHeader(
         target, timeTick, lastConfirmed, txnId, broadcast, replicate, properties);

@@ -118,18 +118,22 @@ class MessageCodecTest {
     assertThat(MessageCodec.encode(message)).isEqualTo(first);
   }
 
+  private static MessageHeader headerOf(BroadcastHeader broadcast) {
+    return new MessageHeader(VCHANNEL, HybridTs.ZERO, MessageId.NONE, 0, broadcast, null, Map.of());
+  }
+
   @Test
   void doesNotReuseCachedJsonOfModifiedCopy() {
     BroadcastHeader first =
         new BroadcastHeader(new BroadcastId(4), List.of(VCHANNEL), List.of(), false);
     BroadcastHeader second =
         new BroadcastHeader(new BroadcastId(5), List.of(VCHANNEL), List.of(), true);
-    MessageHeader header = MessageHeader.of(VCHANNEL).withBroadcast(first);
+    MessageHeader header = headerOf(first);
     WalMessage original = new WalMessage(header, new Message.DropDatabase(new DatabaseId(1), "a"));
     MessageCodec.encode(original);
 
     WalMessage otherBody = original.withBody(new Message.DropDatabase(new DatabaseId(2), "b"));
-    WalMessage otherBroadcast = original.withHeader(header.withBroadcast(second));
+    WalMessage otherBroadcast = original.withHeader(headerOf(second));
 
     assertThat(roundTrip(otherBody)).isEqualTo(otherBody);
     assertThat(roundTrip(otherBroadcast)).isEqualTo(otherBroadcast);

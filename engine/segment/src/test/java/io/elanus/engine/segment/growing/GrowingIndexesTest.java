@@ -35,6 +35,7 @@ import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.SegmentFixtures;
 import io.elanus.engine.segment.Selection;
+import io.elanus.engine.segment.TestColumns;
 import io.elanus.engine.segment.memory.OnDemandIndexes;
 import io.elanus.engine.segment.memory.ReadEpochs;
 import io.elanus.engine.segment.memory.SegmentArena;
@@ -289,7 +290,9 @@ class GrowingIndexesTest {
     ColumnBuilder values = new ColumnBuilder(DataType.ARRAY_OF_VECTOR, 32, 1100);
     for (int row = 0; row < 1100; row++) {
       keys.addInteger(row);
-      values.addFloats(IntStream.range(0, 64).mapToObj(_ -> rng.nextInt(200) / 100f - 1).toList());
+      values.addBytes(
+          TestColumns.floats(
+              IntStream.range(0, 64).mapToObj(_ -> rng.nextInt(200) / 100f - 1).toList()));
     }
     Column stored = values.build();
     GrowingSegment segment = new GrowingSegment(schema, budget);
