@@ -8,8 +8,9 @@ updates:
       minor-and-patch:
         update-types: [minor, patch]
     ignore:
-      # Stored terms depend on ICU's word boundaries.
+      # Stored terms depend on these; see docs/internals/decisions/0010.
       - dependency-name: com.ibm.icu:icu4j
+      - dependency-name: org.apache.lucene:*
       # Later versions send telemetry; see docs/internals/decisions/0013.
       - dependency-name: com.microsoft.onnxruntime:onnxruntime
   - package-ecosystem: npm
