@@ -88,8 +88,9 @@
     <tika.version>4.3.0</tika.version>
     <jsoup.version>1.24.1</jsoup.version>
     <jts.version>1.20.0</jts.version>
+    <!-- Version 10.6 changes the Thai stop words, and so the terms of stored rows. See StoredTermsTest and decision 0010. -->
     <lucene.version>10.5.2</lucene.version>
-    <!-- Stored terms depend on ICU and Lucene; see decision 0010 before an upgrade. -->
+    <!-- Version 79 changes the pinyin and word boundaries of some characters, and so the terms of stored rows. -->
     <icu4j.version>78.3</icu4j.version>
     <jieba.version>1.0.2</jieba.version>
     <language.detector.version>0.6</language.detector.version>
@@ -100,6 +101,7 @@
     <jackson.annotations.version>2.23</jackson.annotations.version>
     <!-- Only other libraries use Jackson 2. They ask for a version with CVE-2026-68498. -->
     <jackson2.core.version>2.23.1</jackson2.core.version>
+    <!-- Version 0.8.8 is untested: its dependency vertx-grpc 4.5.32 could not be downloaded. -->
     <jetcd.version>0.8.7</jetcd.version>
     <kafka.version>4.4.0</kafka.version>
     <!-- Compression codecs for Parquet import, shared with the Kafka client. -->
@@ -107,8 +109,8 @@
     <lz4.version>1.17.1</lz4.version>
     <snappy.version>1.1.10.13</snappy.version>
     <zstd.version>1.6.0-3</zstd.version>
-    <!-- Writes Parquet for `elanus export`; earlier versions only read. -->
-    <hardwood.version>1.1.0.Beta3</hardwood.version>
+    <!-- Writes Parquet for `elanus export`. -->
+    <hardwood.version>1.1.0.Final</hardwood.version>
     <awssdk.version>2.61.10</awssdk.version>
     <azure.blob.version>12.37.3</azure.blob.version>
     <azure.identity.version>1.19.1</azure.identity.version>
@@ -119,14 +121,15 @@
     <google.auth.version>1.61.0</google.auth.version>
     <!-- The version that jetcd brings. -->
     <failsafe.version>3.3.2</failsafe.version>
-    <!-- The newest version that has opentelemetry-exporter-sender-grpc-managed-channel. -->
+    <!-- Version 1.69 is untested: its opentelemetry-exporter-sender-grpc-managed-channel could not be downloaded. -->
     <opentelemetry.version>1.68.0</opentelemetry.version>
-    <!-- The web console's libraries. The files of Preact, Papa Parse and umap-js are checked in; see decision 0017. -->
-    <preact.version>10.29.8</preact.version>
+    <!-- The web console's libraries. The files of all but htm are checked in; see decision 0017. -->
+    <preact.version>11.3.1</preact.version>
     <htm.version>3.1.1</htm.version>
-    <uplot.version>1.6.30</uplot.version>
+    <uplot.version>1.6.32</uplot.version>
     <papaparse.version>5.7.2</papaparse.version>
     <umap-js.version>1.4.0</umap-js.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
     <jmh.version>1.37</jmh.version>
     <lint.flags>-Xlint:all,-processing,-serial,-classfile,-path</lint.flags>
     <test.jvm.flags>--add-modules jdk.incubator.vector -Djdk.incubator.vector.VECTOR_ACCESS_OOB_CHECK=0 -Delanus.checkedMemory=true -Delanus.full=${elanus.full} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseCompactObjectHeaders -XX:+UseSerialGC -Xms256m -Xmx1g -XX:TieredStopAtLevel=${test.jit.level} -XX:ReservedCodeCacheSize=240m</test.jvm.flags>

@@ -38,7 +38,7 @@
   </dependencies>
   <build>
     <plugins>
-      <!-- Copies the console's libraries into the jar, so that they are no dependency of a program that embeds it. -->
+      <!-- Copies the console's htm into the jar, so that it is no dependency of a program that embeds it. -->
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
@@ -57,16 +57,6 @@
                     <fileMapper implementation="org.codehaus.plexus.components.io.filemappers.FlattenFileMapper"/>
                     <fileMapper implementation="org.codehaus.plexus.components.io.filemappers.RegExpFileMapper">
                       <pattern>LICENSE</pattern><replacement>htm.LICENSE</replacement>
-                    </fileMapper>
-                  </fileMappers>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.webjars.npm</groupId><artifactId>uplot</artifactId><version>${uplot.version}</version>
-                  <includes>**/uPlot.iife.min.js,**/uPlot.min.css,**/LICENSE</includes>
-                  <fileMappers>
-                    <fileMapper implementation="org.codehaus.plexus.components.io.filemappers.FlattenFileMapper"/>
-                    <fileMapper implementation="org.codehaus.plexus.components.io.filemappers.RegExpFileMapper">
-                      <pattern>LICENSE</pattern><replacement>uplot.LICENSE</replacement>
                     </fileMapper>
                   </fileMappers>
                 </artifactItem>

@@ -13,14 +13,14 @@
   <name>Elanus Spring Boot starter</name>
   <description>Starts an embedded Elanus server with a Spring Boot application.</description>
   <properties>
+    <!-- Version 2 is untested: its Milvus modules could not be downloaded. The examples, guides and tests use this version too. -->
     <spring-ai.version>1.1.3</spring-ai.version>
   </properties>
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-embedded</artifactId></dependency>
     <!-- For builds that stop before the package phase, in which elanus-embedded has no classes yet. -->
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-server</artifactId><scope>provided</scope></dependency>
-    <!-- The oldest supported version. -->
-    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-autoconfigure</artifactId><version>3.5.16</version><scope>provided</scope></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-autoconfigure</artifactId><version>${spring-boot.version}</version><scope>provided</scope></dependency>
     <!-- Used only if the application has Spring AI's Milvus starter. Their own dependencies are not needed to compile. -->
     <dependency>
       <groupId>io.milvus</groupId><artifactId>milvus-sdk-java</artifactId><scope>provided</scope>

@@ -1,4 +1,4 @@
-"""Spring AI and LangChain4j, in the versions of test/clients/java. Requires Maven and JDK 17 or later."""
+"""Spring AI and LangChain4j, in the versions of test/clients/java. Requires Maven and JDK 25."""
 import os
 import re
 import subprocess

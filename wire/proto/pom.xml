@@ -79,20 +79,19 @@
           <protocArtifact>com.google.protobuf:protoc:${protobuf.version}:exe:${os.detected.classifier}</protocArtifact>
           <checkStaleness>true</checkStaleness>
           <pluginId>grpc-java</pluginId>
-          <pluginArtifact>io.grpc:protoc-gen-grpc-java:1.82.0:exe:${os.detected.classifier}</pluginArtifact>
+          <pluginArtifact>io.grpc:protoc-gen-grpc-java:${grpc.version}:exe:${os.detected.classifier}</pluginArtifact>
         </configuration>
         <executions>
           <execution><goals><goal>compile</goal><goal>compile-custom</goal></goals></execution>
         </executions>
       </plugin>
       <!-- Most modules wait for these 14 MB of generated code, and the Eclipse compiler needs a quarter of javac's time for
-           them. It runs in Maven's JVM, which may be as old as Java 17. -->
+           them. -->
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
           <compilerId>eclipse</compilerId>
           <fork>false</fork>
-          <release>17</release>
           <proc>none</proc>
           <annotationProcessorPaths combine.self="override"/>
           <compilerArgs combine.self="override"/>

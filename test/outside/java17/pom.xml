@@ -18,7 +18,7 @@
 
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-process</artifactId><version>0.1.0-SNAPSHOT</version><scope>test</scope></dependency>
-    <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><version>5.12.2</version><scope>test</scope></dependency>
+    <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><version>6.1.3</version><scope>test</scope></dependency>
   </dependencies>
 
   <build>
@@ -37,6 +37,7 @@
       <id>spring</id>
       <properties><test>SpringTest</test></properties>
       <dependencies>
+        <!-- The oldest supported version. -->
         <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-autoconfigure</artifactId><version>3.5.16</version></dependency>
       </dependencies>
     </profile>

@@ -13,6 +13,8 @@
 
   <dependencyManagement>
     <dependencies>
+      <!-- Spring Boot 3.5 selects JUnit 5.12, which is too old for ElanusExtension. -->
+      <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>6.1.3</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-dependencies</artifactId><version>${boot.version}</version><type>pom</type><scope>import</scope></dependency>
     </dependencies>
   </dependencyManagement>

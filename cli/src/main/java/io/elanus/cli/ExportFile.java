@@ -4,13 +4,13 @@ import static io.elanus.base.bytes.LittleEndian.FLOAT;
 
 import dev.hardwood.OutputFile;
 import dev.hardwood.Validity;
-import dev.hardwood.metadata.CompressionCodec;
 import dev.hardwood.metadata.LogicalType;
 import dev.hardwood.metadata.PhysicalType;
 import dev.hardwood.metadata.RepetitionType;
 import dev.hardwood.schema.FileSchema;
 import dev.hardwood.writer.ColumnBatch;
 import dev.hardwood.writer.ColumnEncoding;
+import dev.hardwood.writer.Compression;
 import dev.hardwood.writer.ParquetFileWriter;
 import dev.hardwood.writer.WriterConfig;
 import io.elanus.base.column.ArrayRows;
@@ -69,12 +69,12 @@ final class ExportFile {
     schema.fields().stream().filter(field -> stored.contains(field.name())).forEach(fields::add);
     WriterConfig.Builder config =
         WriterConfig.builder()
-            .codec(CompressionCodec.SNAPPY)
+            .compression(Compression.snappy())
             .rowGroupBufferTargetBytes(ROW_GROUP_BYTES);
     // Components rarely repeat, so looking them up in a dictionary would be wasted.
     fields.stream()
         .filter(field -> field.type() == DataType.FLOAT_VECTOR)
-        .forEach(field -> config.encoding(field.name() + ELEMENT, ColumnEncoding.PLAIN));
+        .forEach(field -> config.columnEncoding(field.name() + ELEMENT, ColumnEncoding.PLAIN));
     writer = ParquetFileWriter.create(OutputFile.of(file), layout(), config.build());
     writer.keyValueMetadata(CollectionDefinition.METADATA_KEY, definition.encode());
   }
@@ -93,14 +93,13 @@ final class ExportFile {
     for (FieldSchema field : fields) {
       DataType element =
           field.type() == DataType.FLOAT_VECTOR ? DataType.FLOAT : field.elementType();
-      if (element == null) {
-        root.addColumn(
-            field.name(),
-            physicalType(field.type()),
-            RepetitionType.OPTIONAL,
-            logicalType(field.type()));
-      } else {
+      LogicalType logical = logicalType(field.type());
+      if (element != null) {
         root.list(field.name(), RepetitionType.OPTIONAL, list -> declare(list, element));
+      } else if (logical != null) {
+        root.primitive(field.name(), logical, RepetitionType.OPTIONAL);
+      } else {
+        root.primitive(field.name(), physicalType(field.type()), RepetitionType.OPTIONAL);
       }
     }
     for (StructSchema struct : schema.structs()) {
@@ -110,33 +109,34 @@ final class ExportFile {
           list -> list.struct(RepetitionType.REQUIRED, members -> declare(members, struct)));
     }
     if (hasPartitions) {
-      root.addColumn(
-          CollectionDefinition.PARTITION_COLUMN,
-          PhysicalType.BYTE_ARRAY,
-          RepetitionType.REQUIRED,
-          LogicalType.string());
+      root.primitive(
+          CollectionDefinition.PARTITION_COLUMN, LogicalType.string(), RepetitionType.REQUIRED);
     }
     return root.build();
   }
 
   private static void declare(FileSchema.ElementBuilder list, DataType element) {
-    list.primitive(physicalType(element), RepetitionType.REQUIRED, logicalType(element));
+    LogicalType logical = logicalType(element);
+    if (logical != null) {
+      list.primitive(logical, RepetitionType.REQUIRED);
+    } else {
+      list.primitive(physicalType(element), RepetitionType.REQUIRED);
+    }
   }
 
   private void declare(FileSchema.StructBuilder members, StructSchema struct) {
     for (FieldSchema member : schema.membersOf(struct)) {
       DataType type = Objects.requireNonNull(member.elementType());
+      LogicalType logical = logicalType(type);
       if (type == DataType.FLOAT_VECTOR) {
         members.list(
             struct.memberName(member),
             RepetitionType.REQUIRED,
             list -> declare(list, DataType.FLOAT));
+      } else if (logical != null) {
+        members.primitive(struct.memberName(member), logical, RepetitionType.REQUIRED);
       } else {
-        members.addColumn(
-            struct.memberName(member),
-            physicalType(type),
-            RepetitionType.REQUIRED,
-            logicalType(type));
+        members.primitive(struct.memberName(member), physicalType(type), RepetitionType.REQUIRED);
       }
     }
   }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.jupiter.api.extension.TestInstanceFactoryContext;
 import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
 
-/// An extension for JUnit 5.9 or later that runs an empty server for the tests of a class and its
+/// An extension for JUnit 5.13 or later that runs an empty server for the tests of a class and its
 /// nested classes.
 ///
 /// ```java
@@ -87,8 +87,7 @@ public final class ElanusProcessExtension
     }
   }
 
-  @SuppressWarnings("deprecation") // Before 5.13, JUnit closes only a CloseableResource.
-  private final class Lease implements AutoCloseable, Store.CloseableResource {
+  private final class Lease implements AutoCloseable {
     @Override
     public void close() {
       release();

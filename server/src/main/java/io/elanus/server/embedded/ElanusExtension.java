@@ -13,8 +13,8 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.jupiter.api.extension.TestInstanceFactoryContext;
 import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
 
-/// An extension for JUnit 5.9 or later that runs an empty in-memory server for the tests of a class
-/// and its nested classes.
+/// An extension for JUnit 5.13 or later that runs an empty in-memory server for the tests of a
+/// class and its nested classes.
 ///
 /// ```java
 /// @RegisterExtension static final ElanusExtension db = new ElanusExtension();
@@ -85,8 +85,7 @@ public final class ElanusExtension
     }
   }
 
-  @SuppressWarnings("deprecation") // Before 5.13, JUnit closes only a CloseableResource.
-  private final class Lease implements AutoCloseable, Store.CloseableResource {
+  private final class Lease implements AutoCloseable {
     @Override
     public void close() {
       release();

@@ -1,12 +1,12 @@
 // The actions on a collection. Each is one REST request, which the server authorizes like that of any other client.
 
 import * as api from './api.js';
-import {Alert, Empty, Field, html, link, useEffect, useRef, useState} from './ui.js';
+import {Alert, Empty, Field, html, link, useEffect, useLayoutEffect, useRef, useState} from './ui.js';
 
 /** A modal form, which Escape closes unless it `isLocked`. Its only child is a function of the function that closes it. */
 export function Dialog({title, isWide, isLocked, onSubmit, onClose, children}) {
   const dialog = useRef();
-  preactHooks.useLayoutEffect(() => dialog.current.showModal(), []);
+  useLayoutEffect(() => dialog.current.showModal(), []);
   // The close event comes later, and could dismiss the next dialog.
   const close = () => {
     dialog.current?.close();

@@ -1,8 +1,10 @@
 // The entry point: the login, and the frame around the views.
 
 import * as api from './api.js';
+import {useErrorBoundary} from './lib/hooks.js';
+import {render} from './lib/preact.js';
 import {useRoute} from './navigation.js';
-import {Alert, Empty, Field, clockTime, html, link, useEffect, useLoad, useOutage, useRef, useState} from './ui.js';
+import {Alert, Empty, Field, clockTime, html, link, useEffect, useLayoutEffect, useLoad, useMemo, useOutage, useRef, useState} from './ui.js';
 import {ApiDocs} from './views/api-docs.js';
 import {Broadcasts} from './views/broadcasts.js';
 import {Channels} from './views/channels.js';
@@ -44,7 +46,7 @@ function Login({unavailable}) {
   const [error, setError] = useState();
   const dialog = useRef();
   const show = () => dialog.current?.showModal();
-  preactHooks.useLayoutEffect(show, []);
+  useLayoutEffect(show, []);
   const submit = event => {
     event.preventDefault();
     const {user, password} = event.target.elements;
@@ -66,7 +68,7 @@ function Login({unavailable}) {
 
 /** Contains a failure of one view, so that navigation keeps working. */
 function Boundary({children}) {
-  const [error] = preactHooks.useErrorBoundary(failure => console.error(failure));
+  const [error] = useErrorBoundary(failure => console.error(failure));
   return error ? html`<${Alert} error=${new Error(`This view failed: ${error.message}`)} />` : children;
 }
 
@@ -122,7 +124,7 @@ function Session({onSignOut}) {
   const signedIn = useRef(), needsLogin = data?.user === null;
   if (data && !needsLogin) signedIn.current = data;
   const session = signedIn.current;
-  const shell = preactHooks.useMemo(
+  const shell = useMemo(
     () => session && html`<${Shell} key=${session.user} session=${session} isHidden=${needsLogin} onSignOut=${onSignOut} />`,
     [JSON.stringify(session), needsLogin]);
   if (!data) return error && html`<main class="login"><div class="card"><${Alert} error=${error} />The console keeps trying.</div></main>`;
@@ -138,4 +140,4 @@ function App() {
   return html`<${Session} key=${signOuts} onSignOut=${signOut} />`;
 }
 
-preact.render(html`<${App} />`, document.getElementById('app'));
+render(html`<${App} />`, document.getElementById('app'));

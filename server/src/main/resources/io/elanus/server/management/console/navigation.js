@@ -1,6 +1,6 @@
 // The route, which is the URL's fragment, as in #/collection?db=default&name=docs, and the question before the user leaves it.
 
-import {useEffect, useState} from './ui.js';
+import {useEffect, useLayoutEffect, useState} from './ui.js';
 
 let pendingQuestion;
 
@@ -9,7 +9,7 @@ let pendingQuestion;
  * tab, brings up the browser's own question.
  */
 export function useLeaveQuestion(question) {
-  preactHooks.useLayoutEffect(() => {
+  useLayoutEffect(() => {
     if (!question) return undefined;
     const ask = event => event.preventDefault();
     pendingQuestion = question;

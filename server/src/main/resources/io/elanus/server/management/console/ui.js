@@ -1,10 +1,12 @@
 // Components, hooks and formats that the views share. All text passes through Preact, which escapes it.
 
+import {useEffect, useLayoutEffect, useMemo, useRef, useState} from './lib/hooks.js';
+import {h} from './lib/preact.js';
 import {outageStartMs} from './outage.js';
 import {unwrapArray} from './values.js';
 
-export const html = htm.bind(preact.h);
-export const {useEffect, useRef, useState} = preactHooks;
+export const html = htm.bind(h);
+export {useEffect, useLayoutEffect, useMemo, useRef, useState};
 
 const RETRY_MS = 2000, MAX_BACKOFF_MS = 10_000;
 
@@ -44,7 +46,7 @@ export function useLoad(load, keys, intervalMs) {
 /** Returns the time of the server's last response while it does not respond. */
 export function useOutage() {
   const [startMs, setStartMs] = useState(outageStartMs);
-  preactHooks.useLayoutEffect(() => {
+  useLayoutEffect(() => {
     const update = () => setStartMs(outageStartMs);
     addEventListener('outage', update);
     return () => removeEventListener('outage', update);

@@ -6,7 +6,7 @@ import {ENCODINGS, isCsvFile} from '../files.js';
 import {ModelOffer, localModelOf, useModel} from '../models.js';
 import {useLeaveQuestion} from '../navigation.js';
 import {toRows} from '../rows.js';
-import {Alert, Field, PagedTable, Progress, html, number, useEffect, useLoad, useState} from '../ui.js';
+import {Alert, Field, PagedTable, Progress, html, number, useEffect, useLoad, useMemo, useState} from '../ui.js';
 import {Upload} from '../upload.js';
 import {Columns, ReadOptions, ShapeOptions} from './file-options.js';
 
@@ -49,7 +49,7 @@ export function AddFile({db, collection, session, onClose}) {
   const [, setChanges] = useState(0);
   const model = useModel(localModelOf(collection).request);
   const read = useLoad(async () => (file ? examine(db, collection, file, options) : null), [version]), table = read.data;
-  const {plan, upload} = preactHooks.useMemo(() => {
+  const {plan, upload} = useMemo(() => {
     if (!table) return {};
     const planned = planColumns(table, collection, choices);
     const redraw = () => setChanges(changes => changes + 1);

@@ -5,7 +5,7 @@ import * as api from '../api.js';
 import {FilterInput} from '../filters.js';
 import {DeleteRow, RowForm} from '../forms.js';
 import {AsPrincipal} from '../principal.js';
-import {Badge, Card, Empty, Loaded, PAGE, PagedTable, Pager, Progress, Stat, Table, html, link, number, rowColumns, useLoad,
+import {Badge, Card, Empty, Loaded, PAGE, PagedTable, Pager, Progress, Stat, Table, html, link, number, rowColumns, useLayoutEffect, useLoad,
   useState} from '../ui.js';
 import {AddFile} from './add-file.js';
 import {LoadState, Recall, RowCount, StoredSize, useRecalls, useStoredSizes} from './collections.js';
@@ -19,7 +19,7 @@ const pairs = (list = []) => list.map(({key, value}) => `${key} = ${value}`).joi
 function Rows({db, request, collection, filter, session}) {
   const [{page, attempt}, setQuery] = useState({page: 0, attempt: 0});
   const [typed, setTyped] = useState(filter);
-  preactHooks.useLayoutEffect(() => {
+  useLayoutEffect(() => {
     setTyped(filter);
     setQuery({page: 0, attempt});
   }, [filter]);

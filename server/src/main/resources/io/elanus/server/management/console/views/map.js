@@ -1,7 +1,8 @@
 // A bounded sample of a collection's vectors in two dimensions, colored by a field, with the hits of a search marked.
 
 import * as api from '../api.js';
-import {Alert, Card, Empty, Loaded, Select, html, naturalOrder, number, rowColumns, useEffect, useLoad, useRef, useState} from '../ui.js';
+import {Alert, Card, Empty, Loaded, Select, html, naturalOrder, number, rowColumns, useEffect, useLoad, useMemo, useRef,
+  useState} from '../ui.js';
 import {coordinatesOf} from '../values.js';
 
 // The sample has fewer rows if its vectors are long, so that its response stays below about 10 MB.
@@ -156,10 +157,10 @@ function Scatter({db, collection, points, groups}) {
 function Projected({db, collection, field, rows, hitKeys, colorBy}) {
   const key = api.keyField(collection), keys = rows.map(row => row[key]);
   const metric = collection.indexes.find(index => index.fieldName === field.name)?.metricType;
-  const vectors = preactHooks.useMemo(() => rows.map(row => coordinatesOf(field, row[field.name])), [JSON.stringify(keys)]);
+  const vectors = useMemo(() => rows.map(row => coordinatesOf(field, row[field.name])), [JSON.stringify(keys)]);
   const positions = useProjection(vectors, metric === 'COSINE');
   const colors = useLoad(async () => (colorBy === NO_FIELD ? [] : readColors(db, collection, keys, colorBy)), [keys, colorBy]);
-  const plot = preactHooks.useMemo(() => {
+  const plot = useMemo(() => {
     if (!positions.data || !colors.data) return undefined;
     const values = new Map(colors.data.map(row => [row[key], row[colorBy]]));
     const groups = [...groupsOf([...values.values()]), {label: colorBy === NO_FIELD ? 'rows' : 'other', color: OTHER_COLOR, has: () => true}];

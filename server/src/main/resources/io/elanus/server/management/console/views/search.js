@@ -7,7 +7,7 @@ import {ENGLISH_MODEL, MULTILINGUAL_MODEL, ModelOffer, localModelOf, useModel} f
 import {AsPrincipal} from '../principal.js';
 import {isSample, sampleQuestions} from '../sample.js';
 import {FUZZINESS, propertyOf} from '../typos.js';
-import {Card, Empty, Field, Loaded, Select, html, link, useLoad, useState} from '../ui.js';
+import {Card, Empty, Field, Loaded, Select, html, link, useLayoutEffect, useLoad, useState} from '../ui.js';
 import {Code} from './code.js';
 import {DatabaseSelect, useCollectionNames} from './collections.js';
 import {Explanation} from './explanation.js';
@@ -142,7 +142,7 @@ function SearchForm({db, collection, params, session}) {
   const search = given ? stated
     : question && {...stated, annsField: question.annsField, mode: 'vector', query: JSON.stringify(question.vector), question: question.text};
   const [form, setForm] = useState(stated);
-  preactHooks.useLayoutEffect(() => setForm(stated), [address]);
+  useLayoutEffect(() => setForm(stated), [address]);
   const [attempt, setAttempt] = useState(0);
   const set = changes => setForm(previous => ({...previous, ...changes}));
   const run = query => {
