@@ -36,7 +36,8 @@ public final class Duty {
   /// A rejection, such as a denied request, is no outage, so it need not last to be reported.
   private static final int MAX_REJECTIONS = 10;
 
-  private static final Set<ErrorCode> TRANSIENT_ERRORS =
+  /// The errors of a cancellation, a shutdown, a failover or an overload.
+  static final Set<ErrorCode> TRANSIENT_ERRORS =
       EnumSet.of(
           ErrorCode.SERVICE_NOT_READY,
           ErrorCode.SERVICE_UNAVAILABLE,

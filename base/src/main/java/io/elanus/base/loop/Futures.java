@@ -11,9 +11,14 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /// Utilities for futures.
 public final class Futures {
@@ -98,13 +103,15 @@ public final class Futures {
     while (items.hasNext()) {
       CompletableFuture<?> running = done().thenCompose(_ -> step.apply(items.next()));
       if (!running.isDone() || running.isCompletedExceptionally()) {
-        running.whenComplete((_, failure) -> {
-          if (failure == null) {
-            continueWith(items, step, finished);
-          } else {
-            finished.completeExceptionally(failure);
-          }
-        });
+        onComplete(
+            running,
+            (_, failure) -> {
+              if (failure == null) {
+                continueWith(items, step, finished);
+              } else {
+                finished.completeExceptionally(failure);
+              }
+            });
         return;
       }
     }
@@ -121,10 +128,80 @@ public final class Futures {
     return allOf(futures).thenApply(_ -> futures.stream().map(CompletableFuture::join).toList());
   }
 
+  /// Lets `work` continue although nobody awaits it, and logs its failure: at debug level after a
+  /// cancellation, a shutdown, a failover or an overload, and otherwise as a warning.
+  ///
+  /// @param description the subject of the message, such as `storing the position`
+  public static void detach(String description, CompletableFuture<?> work) {
+    work.exceptionally(failure -> {
+      boolean isExpected =
+          Duty.TRANSIENT_ERRORS.contains(errorOf(failure).code())
+              && !(unwrap(failure) instanceof MailboxLoop.FullException);
+      log(description, failure, isExpected);
+      return null;
+    });
+  }
+
+  /// Ends a chain of futures with a `callback` that handles the value or the failure of `future`.
+  /// It runs when and where that of [CompletableFuture#whenComplete] would, and receives the same
+  /// arguments. What it throws is logged as a warning, whereas a future would swallow it.
+  public static <T extends @Nullable Object> void onComplete(
+      CompletableFuture<T> future, BiConsumer<? super T, ? super Throwable> callback) {
+    future.handle(asHandler(callback)).exceptionally(Futures::logCallbackFailure);
+  }
+
+  /// Like [#onComplete(CompletableFuture, BiConsumer)], on `executor`. If that rejects the
+  /// callback, it never runs, which is logged as a warning if the cause is a full mailbox.
+  public static <T extends @Nullable Object> void onComplete(
+      CompletableFuture<T> future,
+      BiConsumer<? super T, ? super Throwable> callback,
+      Executor executor) {
+    future.handleAsync(asHandler(callback), executor).exceptionally(Futures::logCallbackFailure);
+  }
+
+  /// Like [#onComplete(CompletableFuture, BiConsumer)], for a future that cannot fail or whose
+  /// failure needs no action here. If the failure would go unnoticed, use [#detach].
+  public static <T extends @Nullable Object> void onSuccess(
+      CompletableFuture<T> future, Consumer<? super T> callback) {
+    onComplete(
+        future,
+        (value, failure) -> {
+          if (failure == null) {
+            callback.accept(value);
+          }
+        });
+  }
+
+  private static <T extends @Nullable Object> BiFunction<T, Throwable, Boolean> asHandler(
+      BiConsumer<? super T, ? super Throwable> callback) {
+    return (value, failure) -> {
+      callback.accept(value, failure);
+      return true;
+    };
+  }
+
+  private static boolean logCallbackFailure(Throwable failure) {
+    Throwable cause = unwrap(failure);
+    // Executors reject the callbacks that arrive during a shutdown.
+    boolean isExpected =
+        cause instanceof RejectedExecutionException
+            && !(cause instanceof MailboxLoop.FullException);
+    log("the callback of a future", cause, isExpected);
+    return false;
+  }
+
+  private static void log(String description, Throwable failure, boolean isExpected) {
+    // Not a field, so that a command that only uses futures does not initialize the logging.
+    LoggerFactory.getLogger(Futures.class)
+        .atLevel(isExpected ? Level.DEBUG : Level.WARN)
+        .setCause(unwrap(failure))
+        .log("{} failed", description);
+  }
+
   /// Completes `target` with the value or the [unwrapped][#unwrap] failure of `source`.
   public static <T> void forward(
       CompletableFuture<? extends T> source, CompletableFuture<T> target) {
-    source.whenComplete((value, failure) -> complete(target, value, failure));
+    onComplete(source, (value, failure) -> complete(target, value, failure));
   }
 
   /// Completes `target` with `failure`, [unwrapped][#unwrap], or with `value` if there is none.

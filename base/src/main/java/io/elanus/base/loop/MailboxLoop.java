@@ -23,6 +23,13 @@ final class MailboxLoop implements Loop {
 
   private static final long CLOSE_WAIT_S = 4;
 
+  /// Rejects a task of a loop that is still running, so that its owner may miss an event.
+  static final class FullException extends RejectedExecutionException {
+    FullException(String message) {
+      super(message);
+    }
+  }
+
   private final String name;
   private final int capacity;
   private final Executor carrier;
@@ -66,7 +73,7 @@ final class MailboxLoop implements Loop {
       throw new RejectedExecutionException(name + " is closed");
     }
     if (pending.get() >= capacity) {
-      throw new RejectedExecutionException(name + ": mailbox of " + capacity + " is full");
+      throw new FullException(name + ": mailbox of " + capacity + " is full");
     }
     enqueue(task);
   }

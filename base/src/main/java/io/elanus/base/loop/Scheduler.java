@@ -73,10 +73,12 @@ public final class Scheduler {
       Duration timeout, CompletableFuture<T> work, Supplier<DbException> error) {
     CompletableFuture<T> bounded = new CompletableFuture<>();
     Timers.Cancellable timer = schedule(timeout, () -> bounded.completeExceptionally(error.get()));
-    work.whenComplete((value, failure) -> {
-      timer.cancel();
-      Futures.complete(bounded, value, failure);
-    });
+    Futures.onComplete(
+        work,
+        (value, failure) -> {
+          timer.cancel();
+          Futures.complete(bounded, value, failure);
+        });
     return bounded;
   }
 
@@ -135,14 +137,14 @@ public final class Scheduler {
       BooleanSupplier isWanted, Supplier<CompletableFuture<T>> attempt) {
     CompletableFuture<T> outcome = new CompletableFuture<>();
     if (isWanted.getAsBoolean()) {
-      Futures.call(attempt)
-          .whenCompleteAsync(
-              (value, failure) -> {
-                if (isWanted.getAsBoolean()) {
-                  Futures.complete(outcome, value, failure);
-                }
-              },
-              executor);
+      Futures.onComplete(
+          Futures.call(attempt),
+          (value, failure) -> {
+            if (isWanted.getAsBoolean()) {
+              Futures.complete(outcome, value, failure);
+            }
+          },
+          executor);
     }
     return outcome;
   }
@@ -158,8 +160,9 @@ public final class Scheduler {
     }
 
     void run(int retries, Consumer<Runnable> wakeUp) {
-      Futures.call(attempt)
-          .whenComplete((value, failure) -> {
+      Futures.onComplete(
+          Futures.call(attempt),
+          (value, failure) -> {
             if (failure == null) {
               result.complete(value);
               return;
@@ -180,7 +183,7 @@ public final class Scheduler {
       }
       // The first of the two timers starts the attempt, and chooses how its delay can end.
       CompletableFuture<Consumer<Runnable>> due = new CompletableFuture<>();
-      due.thenAccept(nextWakeUp -> run(retries + 1, nextWakeUp));
+      Futures.onSuccess(due, nextWakeUp -> run(retries + 1, nextWakeUp));
       schedule(delay, () -> due.complete(wakeUp));
       wakeUp.accept(() -> schedule(Duration.ZERO, () -> due.complete(_ -> {})));
     }

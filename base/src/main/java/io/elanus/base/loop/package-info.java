@@ -5,8 +5,8 @@
 /// queues are bounded, and an exception that escapes a task is reported as a fatal fault.
 ///
 /// [Scheduler] provides delays, timeouts, retries and polling. [Tasks] handles rejected tasks, and
-/// [Futures] combines futures and turns exceptions into failed ones. [Duty] records whether
-/// recurring work succeeds.
+/// [Futures] combines futures, turns exceptions into failed ones, and ends chains without losing a
+/// failure. [Duty] records whether recurring work succeeds.
 @NullMarked
 package io.elanus.base.loop;
 

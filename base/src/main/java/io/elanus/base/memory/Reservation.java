@@ -137,6 +137,7 @@ public final class Reservation implements AutoCloseable {
   /// @return a future that is already complete if there was no wait, and otherwise completes on a
   ///   thread that released memory: continue on an executor. It also fails when the wait would
   ///   deadlock, or when [#stopWaiting] is called.
+  @SuppressWarnings("FutureReturnValueIgnored") // Its callback cannot fail.
   public CompletableFuture<Void> growWhenFree(long bytes, Cancellation cancellation) {
     Waiter waiter;
     synchronized (region) {

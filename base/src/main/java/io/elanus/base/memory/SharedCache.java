@@ -45,6 +45,8 @@ public final class SharedCache {
   public interface Meter {
     long reservedBytes();
 
+    /// Reserves `bytes` more.
+    ///
     /// @throws io.elanus.base.error.DbException if the memory is not free
     void reserve(long bytes);
   }

@@ -1,6 +1,7 @@
 package io.elanus.base.work;
 
 import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Tasks;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.Reservation;
@@ -140,14 +141,16 @@ public final class Execution {
       task.run();
       return;
     }
-    granted.whenComplete((_, failure) -> {
-      if (failure != null) {
-        onFailure.accept(failure);
-        return;
-      }
-      addReserved(missing);
-      Tasks.executeOrFail(this::execute, task, onFailure);
-    });
+    Futures.onComplete(
+        granted,
+        (_, failure) -> {
+          if (failure != null) {
+            onFailure.accept(failure);
+            return;
+          }
+          addReserved(missing);
+          Tasks.executeOrFail(this::execute, task, onFailure);
+        });
   }
 
   private <T> void complete(CompletableFuture<T> result, Supplier<T> step) {

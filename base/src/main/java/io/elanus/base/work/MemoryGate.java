@@ -1,6 +1,7 @@
 package io.elanus.base.work;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.memory.Reservation;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -69,14 +70,16 @@ public final class MemoryGate {
     synchronized (lock) {
       waiters.add(key, waiter);
     }
-    waiter.admitted.whenComplete((_, failure) -> {
-      if (failure != null) {
-        synchronized (lock) {
-          waiters.remove(key, waiter);
-        }
-        admit();
-      }
-    });
+    Futures.onComplete(
+        waiter.admitted,
+        (_, failure) -> {
+          if (failure != null) {
+            synchronized (lock) {
+              waiters.remove(key, waiter);
+            }
+            admit();
+          }
+        });
     admit();
     return waiter.admitted;
   }
