@@ -3,6 +3,7 @@ package io.elanus.role.coord.datacoord;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.IndexId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.loop.Futures;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.gc.GarbageCollector;
 import io.elanus.role.coord.index.IndexBuilds;
@@ -14,16 +15,21 @@ import io.elanus.role.coord.segment.SegmentListener;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.role.coord.segment.SegmentUsage;
 import io.elanus.role.coord.task.Coalescer;
+import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Marks segments as dropped and detaches index files once they are no longer needed. The
 /// [GarbageCollector] deletes the files afterwards.
@@ -33,9 +39,13 @@ import java.util.stream.Collectors;
 ///
 /// Confined to the coordinator's data loop.
 final class SegmentRetirement {
+  private static final Logger log = LoggerFactory.getLogger(SegmentRetirement.class);
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(5);
+
   /// Keeps a transaction within the operation limit of the metadata store.
   private static final int MAX_RECORDS_PER_TXN = 48;
 
+  private final DataLoop loop;
   private final CatalogView catalog;
   private final SegmentCatalog segments;
   private final IndexBuilds indexing;
@@ -52,6 +62,7 @@ final class SegmentRetirement {
       GarbageCollector gc,
       SegmentListener listener,
       SegmentUsage usage) {
+    this.loop = deps.loop();
     this.catalog = deps.catalog();
     this.segments = deps.segments();
     this.indexing = indexing;
@@ -88,27 +99,45 @@ final class SegmentRetirement {
           runner.cancelObsolete(id);
           listener.notifyAllShards(catalog.collection(id));
           gc.collect(id);
-        });
+        },
+        () -> dropObsolete(id));
   }
 
   /// Replaces the records that match `isDue` by the result of `next`, which must not match. Runs
   /// `afterEach` after each transaction.
+  ///
+  /// @param restart repeats the whole operation after the store has rejected a transaction, because
+  ///   no later event may call for it
   private void rewrite(
       CollectionId id,
       Predicate<SegmentRecord> isDue,
       UnaryOperator<SegmentRecord> next,
-      Runnable afterEach) {
-    segments.changeThen(
-        id,
-        (state, change) -> {
-          List<SegmentRecord> due =
-              state.records().stream().filter(isDue).limit(MAX_RECORDS_PER_TXN).toList();
-          due.forEach(record -> change.put(next.apply(record)));
-          return !due.isEmpty();
-        },
-        () -> {
-          afterEach.run();
-          rewrite(id, isDue, next, afterEach);
+      Runnable afterEach,
+      Runnable restart) {
+    CompletableFuture<?> written =
+        segments.changeThen(
+            id,
+            (state, change) -> {
+              List<SegmentRecord> due =
+                  state.records().stream().filter(isDue).limit(MAX_RECORDS_PER_TXN).toList();
+              due.forEach(record -> change.put(next.apply(record)));
+              return !due.isEmpty();
+            },
+            () -> {
+              afterEach.run();
+              rewrite(id, isDue, next, afterEach, restart);
+            });
+    Futures.onComplete(
+        written,
+        (_, failure) -> {
+          if (failure != null) {
+            log.atWarn()
+                .addKeyValue("collection", id)
+                .log(
+                    "failed to retire segments or index files, retrying: {}",
+                    Futures.errorOf(failure).getMessage());
+            loop.schedule(RETRY_DELAY, restart);
+          }
         });
   }
 
@@ -129,7 +158,12 @@ final class SegmentRetirement {
 
   private void dropReplacedNow(CollectionId id) {
     if (segments.of(id).records().stream().anyMatch(record -> isRetirable(id, record))) {
-      rewrite(id, record -> isRetirable(id, record), SegmentRecord::dropped, () -> gc.collect(id));
+      rewrite(
+          id,
+          record -> isRetirable(id, record),
+          SegmentRecord::dropped,
+          () -> gc.collect(id),
+          () -> dropReplaced(id));
     }
   }
 
@@ -174,6 +208,8 @@ final class SegmentRetirement {
           paths.clear();
           indexing.scheduleMissing(id);
           listener.notifyAllShards(catalog.collection(id));
-        });
+        },
+        // With new `paths`, because the files of a rejected transaction are still attached.
+        () -> detach(id, isInScope, isUnwanted));
   }
 }

@@ -407,6 +407,24 @@ class DataCoordTest {
     assertThat(fixture.liveIds()).containsExactly(1L);
   }
 
+  @Test
+  void removesSegmentsOfDroppedPartitionAfterRejectedWrite() {
+    fixture.flush(1, PARTITION_1, SHARD_0, /* rows= */ 100);
+    fixture.flush(2, PARTITION_2, SHARD_0, /* rows= */ 100);
+    CollectionMeta collection = fixture.collection();
+    fixture.catalog.collections.put(
+        COLLECTION_ID, collection.withPartitions(List.of(collection.partitions().getFirst())));
+    fixture.meta.failNext(1, DbException.of(ErrorCode.TOO_MANY_REQUESTS));
+
+    fixture.dataCoord.partitionDropped(collection, collection.partitions().get(1));
+    fixture.threads.pump();
+    assertThat(fixture.dataCoord.segmentCatalog().of(COLLECTION_ID).live()).hasSize(2);
+    fixture.threads.advance(Duration.ofSeconds(10));
+
+    assertThat(fixture.dataCoord.segmentCatalog().of(COLLECTION_ID).live()).hasSize(1);
+    assertThat(fixture.liveIds()).containsExactly(1L);
+  }
+
   /// The hourly scan deletes objects that have been unreferenced for 24 hours.
   @Test
   void removesOrphansAfterMissingTolerance() {
