@@ -2,6 +2,7 @@ package io.elanus.dist;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.ThreadMXBean;
+import io.elanus.base.loop.Futures;
 import io.elanus.server.node.NodeActivity;
 import java.lang.management.ManagementFactory;
 import java.util.concurrent.CompletableFuture;
@@ -101,7 +102,7 @@ final class HeapTrimmer {
   /// Checks the heap periodically, and returns when `stopped` completes in any way.
   void runUntil(CompletableFuture<?> stopped) {
     Semaphore done = new Semaphore(0);
-    stopped.whenComplete((_, _) -> done.release());
+    Futures.onComplete(stopped, (_, _) -> done.release());
     try {
       int intervals = 1;
       long allocated = heap.allocatedBytes();

@@ -1,6 +1,7 @@
 package io.elanus.dist;
 
 import io.elanus.base.config.ConfigBinder;
+import io.elanus.base.loop.Futures;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.node.ClusterNode;
 
@@ -14,7 +15,7 @@ final class RoleCommand {
   /// Blocks until the server stops.
   static void run(ServerKind kind, ServerOptions options) throws StartupException {
     ClusterNode node = start(kind, options);
-    node.failure().thenAccept(ShutdownSignal::halt);
+    Futures.onSuccess(node.failure(), ShutdownSignal::halt);
     ShutdownSignal signal = ShutdownSignal.closing(() -> stop(node));
     System.out.println(readyLine(kind, node));
     HeapTrimmer.forThisJvm(node::activity).runUntil(signal.closed());

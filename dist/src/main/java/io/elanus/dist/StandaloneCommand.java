@@ -1,5 +1,6 @@
 package io.elanus.dist;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.node.StandaloneNode;
 
@@ -15,7 +16,7 @@ final class StandaloneCommand {
       ShutdownSignal.exitOnEof();
     }
     StandaloneNode node = start(options);
-    node.failure().thenAccept(ShutdownSignal::halt);
+    Futures.onSuccess(node.failure(), ShutdownSignal::halt);
     ShutdownSignal signal = ShutdownSignal.closing(node);
     System.out.println(readyMessage(node));
     HeapTrimmer.forThisJvm(node::activity).runUntil(signal.closed());

@@ -135,7 +135,7 @@ public final class OnlineBackup implements FileCopy.Transport {
     totalBytes = files.stream().mapToLong(FileCopy::sizeBytes).sum();
     for (FileCopy file : files) {
       long before = doneBytes;
-      listOriginal(file); // Keeps the backup from expiring while files are skipped.
+      listOriginal(file).join(); // Keeps the backup from expiring while files are skipped.
       isTransferred = false;
       file.runBlocking(this);
       doneBytes = before + sizeOf(file);
@@ -161,7 +161,7 @@ public final class OnlineBackup implements FileCopy.Transport {
         bytes -> {
           if (readBytes.addAndGet(bytes) > KEEP_ALIVE_BYTES) {
             readBytes.set(0);
-            listOriginal(file);
+            listOriginal(file).join();
           }
         };
     try {

@@ -274,6 +274,7 @@ public final class RestHandler implements HttpHandler.Admitting {
 
   /// Reserves memory for the body, parses it and calls `handler`. A request that is large or had to
   /// wait for memory continues on its identity's executor.
+  @SuppressWarnings("FutureReturnValueIgnored") // The nested future is flattened.
   private CompletableFuture<ObjectNode> run(
       RouteHandler handler,
       HttpCall call,

@@ -162,7 +162,7 @@ public final class CatalogMirror {
     if (isFetching) {
       long before = version;
       CallContext context = new CallContext(Deadline.after(clock, TIMEOUT), "mirror");
-      fetch(context).whenComplete((update, _) -> finish(before, update));
+      Futures.onComplete(fetch(context), (update, _) -> finish(before, update));
     }
   }
 
@@ -298,6 +298,7 @@ public final class CatalogMirror {
   }
 
   /// Delegators move without an invalidation, so they are looked up.
+  @SuppressWarnings("FutureReturnValueIgnored") // The caller awaits a result that is a future.
   private @Nullable Object route(Entry entry) {
     CollectionId id = entry.view.meta().id();
     ShardList known = entry.shards;

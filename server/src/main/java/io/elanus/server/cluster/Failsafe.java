@@ -180,8 +180,9 @@ public final class Failsafe implements FailsafeService, AutoCloseable {
         until - now <= request.durationMs() * 1_000_000, "reads would outlast the requested lease");
     KeyValue askedAt = term;
     if (!grantors.isEmpty()) {
-      Futures.allOf(grantors, grantor -> ask(grantor, context, request))
-          .thenRun(() -> {
+      Futures.onSuccess(
+          Futures.allOf(grantors, grantor -> ask(grantor, context, request)),
+          _ -> {
             readableUntil = until;
             leasedTerm = askedAt;
           });

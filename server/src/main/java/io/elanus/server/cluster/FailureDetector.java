@@ -314,8 +314,10 @@ public final class FailureDetector implements AutoCloseable {
     blamed = node;
     if (self.equals(node) && blamedRounds % VERDICT_ROUNDS == 0) {
       // A watch that lags might hide that the substitute has left.
-      CompletableFuture.allOf(members.refresh(), reports.refresh())
-          .thenRunAsync(() -> withdrawIfBlamed(current), loop.unlessClosed());
+      Futures.detach(
+          "confirming a verdict",
+          CompletableFuture.allOf(members.refresh(), reports.refresh())
+              .thenRunAsync(() -> withdrawIfBlamed(current), loop.unlessClosed()));
     } else if (node != null
         && blamedRounds % overdueRounds == 0
         && (punctualRounds > STARTUP_ROUNDS || blamedRounds >= LATE_LEADER_FACTOR * overdueRounds)
@@ -324,7 +326,7 @@ public final class FailureDetector implements AutoCloseable {
       Session.requestEviction(meta, node);
     }
     if (self.equals(drained) && current.isAlive() && !members.isStopping(self)) {
-      current.markStopping();
+      Futures.detach("announcing the drain", current.markStopping());
     }
   }
 
@@ -339,7 +341,7 @@ public final class FailureDetector implements AutoCloseable {
       abandon(current, verdict.reason());
     } else if (verdict.action() == Action.DRAIN) {
       drained = verdict.node();
-      current.markStopping();
+      Futures.detach("announcing the drain", current.markStopping());
     }
   }
 

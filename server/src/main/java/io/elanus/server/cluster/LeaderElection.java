@@ -80,21 +80,20 @@ public final class LeaderElection implements Leadership, AutoCloseable {
       return;
     }
     attemptInFlight = true;
-    LeaseKeeper.grant(meta, threads, executor, ttl)
-        .thenCompose(this::acquireLeaderKey)
-        .whenCompleteAsync(
-            (acquired, failure) -> {
-              attemptInFlight = false;
-              if (failure != null) {
-                log.atDebug().setCause(failure).log("election failed, retrying");
-                scheduleRetry();
-              } else if (acquired != null) {
-                becomeLeader(acquired);
-              } else {
-                scheduleRetry();
-              }
-            },
-            executor);
+    Futures.onComplete(
+        LeaseKeeper.grant(meta, threads, executor, ttl).thenCompose(this::acquireLeaderKey),
+        (acquired, failure) -> {
+          attemptInFlight = false;
+          if (failure != null) {
+            log.atDebug().setCause(failure).log("election failed, retrying");
+            scheduleRetry();
+          } else if (acquired != null) {
+            becomeLeader(acquired);
+          } else {
+            scheduleRetry();
+          }
+        },
+        executor);
   }
 
   private void scheduleRetry() {
@@ -132,8 +131,9 @@ public final class LeaderElection implements Leadership, AutoCloseable {
     }
     // A leader does not wait for an unconfirmed lease to be renewed: if it has a successor, its
     // background work would run on stale state.
-    CompletableFuture.anyOf(acquired.lost(), acquired.unconfirmed())
-        .whenComplete((_, cause) -> lost.completeExceptionally(Futures.unwrap(cause)));
+    Futures.onComplete(
+        CompletableFuture.anyOf(acquired.lost(), acquired.unconfirmed()),
+        (_, cause) -> lost.completeExceptionally(Futures.unwrap(cause)));
     elected.complete(null);
   }
 

@@ -1,8 +1,10 @@
 package io.elanus.server.cluster;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.meta.LeaseId;
@@ -120,21 +122,21 @@ final class LeaseKeeper {
               ErrorCode.SERVICE_UNAVAILABLE, "lease " + id + " was not renewed in time"));
     }
     long sentAtNanos = threads.clock().nanoTime();
-    meta.keepAlive(id)
-        .whenCompleteAsync(
-            (_, failure) -> {
-              if (failure == null) {
-                heldUntilNanos = Math.max(heldUntilNanos, sentAtNanos + safeTtlNanos(ttl));
-                onRenewed();
-              } else if (WireStatus.classify(failure).code() == ErrorCode.IO_KEY_NOT_FOUND) {
-                stop();
-                lost.completeExceptionally(
-                    DbException.withMessageSuffix(
-                        ErrorCode.SERVICE_UNAVAILABLE, "lease " + id + " expired"));
-              }
-              // Other failures are retried by the next keepalive.
-            },
-            executor);
+    Futures.onComplete(
+        meta.keepAlive(id),
+        (_, failure) -> {
+          if (failure == null) {
+            heldUntilNanos = Math.max(heldUntilNanos, sentAtNanos + safeTtlNanos(ttl));
+            onRenewed();
+          } else if (WireStatus.classify(failure).code() == ErrorCode.IO_KEY_NOT_FOUND) {
+            stop();
+            lost.completeExceptionally(
+                DbException.withMessageSuffix(
+                    ErrorCode.SERVICE_UNAVAILABLE, "lease " + id + " expired"));
+          }
+          // Other failures are retried by the next keepalive.
+        },
+        executor);
   }
 
   private void onRenewed() {
@@ -160,6 +162,7 @@ final class LeaseKeeper {
 
   /// Stops renewing the lease and revokes it on a best-effort basis. The future completes when the
   /// store has responded, and never fails.
+  @CanIgnoreReturnValue
   synchronized CompletableFuture<Void> release() {
     if (!closed) {
       stop();

@@ -72,17 +72,19 @@ final class Link {
     long sentNanos = clock.nanoTime();
     silence.compareAndSet(0, 1);
     delay.compareAndSet(0, 1);
-    call.thenRun(() -> {
-      long now = clock.nanoTime();
-      silence.set(0);
-      if (!isTimed || now - sentNanos < PROMPT_NANOS) {
-        delay.set(0);
-        promptAtNanos = now;
-      }
-      if (now - sentNanos < FAST_NANOS) {
-        fastAtNanos = now;
-      }
-    });
+    Futures.onSuccess(
+        call,
+        _ -> {
+          long now = clock.nanoTime();
+          silence.set(0);
+          if (!isTimed || now - sentNanos < PROMPT_NANOS) {
+            delay.set(0);
+            promptAtNanos = now;
+          }
+          if (now - sentNanos < FAST_NANOS) {
+            fastAtNanos = now;
+          }
+        });
     return call;
   }
 
@@ -90,8 +92,9 @@ final class Link {
   void probe() {
     if (probes.get() < MAX_PROBES) {
       probes.incrementAndGet();
-      observe(Futures.call(() -> probe.get().thenApply(_ -> true)))
-          .whenComplete((_, failure) -> {
+      Futures.onComplete(
+          observe(Futures.call(() -> probe.get().thenApply(_ -> true))),
+          (_, failure) -> {
             error = failure == null ? "" : ": " + Futures.unwrap(failure).getMessage();
             probes.decrementAndGet();
           });

@@ -1,5 +1,7 @@
 package io.elanus.server.cluster;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
@@ -70,6 +72,7 @@ final class PrefixWatcher implements AutoCloseable {
   }
 
   /// Starts watching. The future completes after the initial read.
+  @CanIgnoreReturnValue // A read that fails is repeated.
   CompletableFuture<Void> start() {
     loop.execute(this::subscribe);
     return ready;
@@ -82,22 +85,22 @@ final class PrefixWatcher implements AutoCloseable {
     }
     Subscription subscription = new Subscription();
     current = subscription;
-    meta.watch(prefix, loop.unlessClosed(), subscription)
-        .thenCompose(watch -> {
-          subscription.watch = watch;
-          return meta.range(KeyRange.prefix(prefix));
-        })
-        .whenCompleteAsync(
-            (snapshot, failure) -> {
-              if (closed || subscription != current) {
-                subscription.cancel();
-              } else if (failure == null) {
-                onSnapshot(subscription, snapshot);
-              } else {
-                resubscribe(failure);
-              }
-            },
-            loop.unlessClosed());
+    Futures.onComplete(
+        meta.watch(prefix, loop.unlessClosed(), subscription)
+            .thenCompose(watch -> {
+              subscription.watch = watch;
+              return meta.range(KeyRange.prefix(prefix));
+            }),
+        (snapshot, failure) -> {
+          if (closed || subscription != current) {
+            subscription.cancel();
+          } else if (failure == null) {
+            onSnapshot(subscription, snapshot);
+          } else {
+            resubscribe(failure);
+          }
+        },
+        loop.unlessClosed());
   }
 
   private void onSnapshot(Subscription subscription, RangeResult snapshot) {
@@ -118,15 +121,16 @@ final class PrefixWatcher implements AutoCloseable {
     if (shared != null) {
       return shared;
     }
-    CompletableFuture.completedFuture(prefix)
-        .thenComposeAsync(
-            _ -> {
-              nextRefresh.set(null);
-              return meta.range(KeyRange.prefix(prefix));
-            },
-            loop)
-        .thenAcceptAsync(this::catchUp, loop)
-        .whenComplete((_, failure) -> {
+    Futures.onComplete(
+        CompletableFuture.completedFuture(prefix)
+            .thenComposeAsync(
+                _ -> {
+                  nextRefresh.set(null);
+                  return meta.range(KeyRange.prefix(prefix));
+                },
+                loop)
+            .thenAcceptAsync(this::catchUp, loop),
+        (_, failure) -> {
           if (failure == null) {
             next.complete(null);
           } else {

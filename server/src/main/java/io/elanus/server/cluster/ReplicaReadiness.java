@@ -1,5 +1,6 @@
 package io.elanus.server.cluster;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Clock;
@@ -46,13 +47,14 @@ public final class ReplicaReadiness {
   }
 
   private void pollLater(Deadline end, int failures) {
-    scheduler
-        .delay(POLL_INTERVAL)
-        .thenCompose(_ ->
-            coordinator.unservedShards(
-                new CallContext(Deadline.after(clock, CALL_TIMEOUT), "readiness"),
-                new QueryCoordService.FindUnservedShards(/* limit= */ 0)))
-        .whenComplete((shards, failure) -> {
+    Futures.onComplete(
+        scheduler
+            .delay(POLL_INTERVAL)
+            .thenCompose(_ ->
+                coordinator.unservedShards(
+                    new CallContext(Deadline.after(clock, CALL_TIMEOUT), "readiness"),
+                    new QueryCoordService.FindUnservedShards(/* limit= */ 0))),
+        (shards, failure) -> {
           if (end.hasPassed(clock)
               || (failure == null ? shards.underReplicated() == 0 : failures == MAX_FAILURES)) {
             problems = List.of();

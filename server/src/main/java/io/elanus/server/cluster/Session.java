@@ -1,8 +1,10 @@
 package io.elanus.server.cluster;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
 import io.elanus.engine.storage.meta.KeyRange;
@@ -117,11 +119,17 @@ public final class Session {
   /// Requests that a member close its session. Does nothing if it has already left.
   static void requestEviction(MetaStore meta, NodeId node) {
     String key = PREFIX + node;
-    meta.get(key)
-        .thenAccept(found ->
-            found.ifPresent(entry ->
-                meta.txn(
-                    Txn.builder().put(key + EVICTION_SUFFIX, new byte[0], entry.lease()).build())));
+    Futures.detach(
+        "requesting an eviction",
+        meta.get(key)
+            .thenCompose(found ->
+                found.isEmpty()
+                    ? Futures.done()
+                    : meta.txn(
+                            Txn.builder()
+                                .put(key + EVICTION_SUFFIX, new byte[0], found.get().lease())
+                                .build())
+                        .thenAccept(_ -> {})));
   }
 
   /// Revokes the session if `entries` contain an eviction request for this process.
@@ -159,6 +167,7 @@ public final class Session {
 
   /// Deregisters this process without waiting for the lease to expire. The future completes when
   /// the store has responded, and never fails.
+  @CanIgnoreReturnValue
   public CompletableFuture<Void> close() {
     return lease.release();
   }

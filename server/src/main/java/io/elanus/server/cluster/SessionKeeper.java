@@ -123,9 +123,10 @@ public final class SessionKeeper {
 
   /// Each attempt has its own id, because a failed one may have been visible to other members.
   private void join(CompletableFuture<NodeId> newId, int attempt) {
-    newId
-        .thenCompose(node -> open(new Member(node, roles, address, maxVersion), Txn.builder()))
-        .whenComplete((opened, failure) -> {
+    Futures.onComplete(
+        newId.thenCompose(
+            node -> open(new Member(node, roles, address, maxVersion), Txn.builder())),
+        (opened, failure) -> {
           if (failure != null) {
             onJoinFailed(attempt, failure);
           } else if (rejoins) {
@@ -173,7 +174,7 @@ public final class SessionKeeper {
     id = opened.member().node();
     listener.onJoined(opened, /* isResumed= */ session != null);
     session = opened;
-    opened.lost().whenComplete((_, cause) -> resumeOrAbandon(opened, cause));
+    Futures.onComplete(opened.lost(), (_, cause) -> resumeOrAbandon(opened, cause));
     if (!joined.complete(null)) {
       log.atInfo().addKeyValue("node", id).log("rejoined the cluster");
     }
@@ -193,9 +194,10 @@ public final class SessionKeeper {
             rejoins && Futures.errorOf(failure).code() != ErrorCode.NODE_OFFLINE
                 ? BACKOFF.delay(retries)
                 : null;
-    scheduler
-        .retry(() -> open(lost.member(), Txn.builder().when(condition)), policy)
-        .whenCompleteAsync((resumed, _) -> onResumed(lost, resumed, cause), executor);
+    Futures.onComplete(
+        scheduler.retry(() -> open(lost.member(), Txn.builder().when(condition)), policy),
+        (resumed, _) -> onResumed(lost, resumed, cause),
+        executor);
   }
 
   private synchronized void onResumed(Session lost, @Nullable Session resumed, Throwable cause) {
@@ -223,7 +225,7 @@ public final class SessionKeeper {
     log.atWarn()
         .addKeyValue("node", id)
         .log("left the cluster and will rejoin under a new node id: {}", cause.getMessage());
-    listener.fence().whenComplete((_, _) -> joinAfter(Duration.ZERO, /* attempt= */ 0));
+    Futures.onComplete(listener.fence(), (_, _) -> joinAfter(Duration.ZERO, /* attempt= */ 0));
   }
 
   /// Returns the id of the current or most recent session.

@@ -147,7 +147,8 @@ final class MetadataCheckpointer implements AutoCloseable {
             : current.writeNext();
     chain = current;
     writes.begin(this);
-    written.whenCompleteAsync(
+    Futures.onComplete(
+        written,
         (_, failure) -> {
           // A chain that keeps failing after its first pages never yields a checkpoint.
           if (failure != null || current.checkpoint().isPresent()) {
@@ -196,12 +197,14 @@ final class MetadataCheckpointer implements AutoCloseable {
   /// Retries until it succeeds, or until a later call takes over.
   private void deleteBefore(long first) {
     firstNeeded = first;
-    scheduler.retryWhile(
-        () -> state != State.CLOSED && firstNeeded == first,
-        () ->
-            deletions.track(
-                this, CompletableFuture.runAsync(() -> objects.deleteBefore(first), blocking)),
-        (_, _) -> POLL_INTERVAL);
+    Futures.detach(
+        "deleting old metadata checkpoints",
+        scheduler.retryWhile(
+            () -> state != State.CLOSED && firstNeeded == first,
+            () ->
+                deletions.track(
+                    this, CompletableFuture.runAsync(() -> objects.deleteBefore(first), blocking)),
+            (_, _) -> POLL_INTERVAL));
   }
 
   private void endChain() {
@@ -236,23 +239,24 @@ final class MetadataCheckpointer implements AutoCloseable {
       pollsUntilVerification = POLLS_PER_VERIFICATION;
     }
     polls.begin(this);
-    CompletableFuture.runAsync(this::answerChallenge, blocking)
-        .thenRunAsync(
-            () -> latest.ifPresent(verifies ? objects::verify : objects::requireExists), blocking)
-        .whenCompleteAsync(
-            (_, failure) -> {
-              polls.end(this, failure);
-              if (verifies
-                  && failure != null
-                  && Futures.errorOf(failure).code() != ErrorCode.DATA_INTEGRITY) {
-                pollsUntilVerification = 0;
-              }
-              if (failure != null && polled != null && polled.equals(chain) && latest.isPresent()) {
-                onUnreadable(polled, latest.get(), Futures.errorOf(failure));
-              }
-              pollLater();
-            },
-            loop.unlessClosed());
+    Futures.onComplete(
+        CompletableFuture.runAsync(this::answerChallenge, blocking)
+            .thenRunAsync(
+                () -> latest.ifPresent(verifies ? objects::verify : objects::requireExists),
+                blocking),
+        (_, failure) -> {
+          polls.end(this, failure);
+          if (verifies
+              && failure != null
+              && Futures.errorOf(failure).code() != ErrorCode.DATA_INTEGRITY) {
+            pollsUntilVerification = 0;
+          }
+          if (failure != null && polled != null && polled.equals(chain) && latest.isPresent()) {
+            onUnreadable(polled, latest.get(), Futures.errorOf(failure));
+          }
+          pollLater();
+        },
+        loop.unlessClosed());
   }
 
   private void answerChallenge() {

@@ -1,5 +1,6 @@
 package io.elanus.server.identity;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -199,9 +200,9 @@ public final class StoreGuard implements MetadataGuard {
     CompletableFuture<Void> verdict = new CompletableFuture<>();
     AtomicInteger unanswered = new AtomicInteger(ALL.size());
     for (DataStore store : DataStore.values()) {
-      check
-          .verify(Set.of(store))
-          .whenComplete((_, failure) -> {
+      Futures.onComplete(
+          check.verify(Set.of(store)),
+          (_, failure) -> {
             if (failure == null) {
               verdict.complete(null);
             } else if (isMismatch(failure) || unanswered.decrementAndGet() == 0) {
@@ -361,6 +362,7 @@ public final class StoreGuard implements MetadataGuard {
         });
   }
 
+  @CanIgnoreReturnValue // A round that fails is logged and repeated.
   private CompletableFuture<Void> requestRound() {
     CompletableFuture<Void> round;
     boolean begin;
@@ -388,9 +390,10 @@ public final class StoreGuard implements MetadataGuard {
     }
     CompletableFuture<StoreCheck.Result> matched =
         check.compare(ALL).thenApply(check::requireMatch);
-    rounds
-        .track(this, matched.thenCompose(result -> advance(result, result.record().keepsOrphans())))
-        .whenComplete((_, failure) -> {
+    Futures.onComplete(
+        rounds.track(
+            this, matched.thenCompose(result -> advance(result, result.record().keepsOrphans()))),
+        (_, failure) -> {
           if (failure != null && !closed) {
             onRoundFailed(failure);
           }

@@ -1,6 +1,7 @@
 package io.elanus.server.management;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.loop.Futures;
 import io.elanus.role.proxy.api.SampledRecall;
 import io.elanus.role.proxy.api.SlowQuery;
 import io.elanus.role.proxy.api.Visibility;
@@ -346,6 +347,6 @@ public final class ManagementHandler implements HttpHandler {
 
   /// Runs off the event loop because it visits every collection.
   private CompletableFuture<NodeState> status() {
-    return CompletableFuture.supplyAsync(sources::status, blocking).thenCompose(state -> state);
+    return Futures.done().thenComposeAsync(_ -> sources.status(), blocking);
   }
 }

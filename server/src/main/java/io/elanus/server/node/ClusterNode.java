@@ -4,6 +4,7 @@ import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.fs.DiskBudget;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.trace.Tracer;
@@ -192,7 +193,7 @@ public final class ClusterNode extends ServerNode {
             settings.internalAuth().secret(),
             settings.internalAuth().mayReplaceSecret());
     CompletableFuture<Throwable> refusal = secret.refusal();
-    refusal.thenAccept(failure::complete);
+    Futures.onSuccess(refusal, failure::complete);
     await(CompletableFuture.anyOf(process.start(internalAddress, secret), refusal), "the cluster");
     if (refusal.isDone()) {
       throw new StartupException(String.valueOf(refusal.join().getMessage()), refusal.join());
@@ -409,7 +410,7 @@ public final class ClusterNode extends ServerNode {
     ClusterConfig cluster = settings.cluster();
     Drain drain = process().newDrain(cluster.gracefulStopTimeout());
     log.atInfo().log("draining");
-    process().markStopping();
+    Futures.detach("announcing the drain", process().markStopping());
     runtime
         .drainClientPort(drain, cluster.drainDelay())
         .thenCompose(_ -> process().drain(drain))

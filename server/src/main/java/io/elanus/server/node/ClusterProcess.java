@@ -1,5 +1,6 @@
 package io.elanus.server.node;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Duty;
 import io.elanus.base.loop.Futures;
@@ -551,7 +552,9 @@ public final class ClusterProcess implements AutoCloseable {
       detector.onJoined(joined);
       // Only now: the coordinator invalidates the caches of the proxies whose session is stored.
       if (proxyCaches != null && !isResumed) {
-        proxyCaches.invalidate(CallContext.background("join"), InvalidateCache.EVERYTHING);
+        Futures.detach(
+            "invalidating the caches of the proxy",
+            proxyCaches.invalidate(CallContext.background("join"), InvalidateCache.EVERYTHING));
       }
       campaign(joined);
     }
@@ -567,9 +570,9 @@ public final class ClusterProcess implements AutoCloseable {
         return;
       }
       started = current;
-      current
-          .campaign(session.id(), ttl, failsafe::isAlive, () -> campaigned = current)
-          .whenComplete((_, cause) -> {
+      Futures.onComplete(
+          current.campaign(session.id(), ttl, failsafe::isAlive, () -> campaigned = current),
+          (_, cause) -> {
             if (isOnlyCoordinator()) {
               session.abandon(joined, cause);
               return;
@@ -577,15 +580,17 @@ public final class ClusterProcess implements AutoCloseable {
             // The other roles keep their work, which they could not take up again during an outage.
             log.atWarn()
                 .log("the coordinator becomes a standby: {}", Futures.unwrap(cause).getMessage());
-            replace(current, Futures.done())
-                .thenCompose(_ ->
-                    Scheduler.on(host.threads(), waits)
-                        .poll(ttl.dividedBy(30), session::isAlive, session::isStopping))
-                .thenAccept(isAlive -> {
-                  if (isAlive) {
-                    campaign(joined);
-                  }
-                });
+            Futures.detach(
+                "rejoining the election",
+                replace(current, Futures.done())
+                    .thenCompose(_ ->
+                        Scheduler.on(host.threads(), waits)
+                            .poll(ttl.dividedBy(30), session::isAlive, session::isStopping))
+                    .thenAccept(isAlive -> {
+                      if (isAlive) {
+                        campaign(joined);
+                      }
+                    }));
           });
     }
 
@@ -698,6 +703,7 @@ public final class ClusterProcess implements AutoCloseable {
   /// Revokes the session and the leadership, so that failover starts immediately. Idempotent.
   ///
   /// @return completes when the metadata store has responded, and never fails
+  @CanIgnoreReturnValue
   public CompletableFuture<Void> leave() {
     CoordinatorCandidate current = candidate;
     if (current != null) {

@@ -121,7 +121,7 @@ final class CoordinatorCandidate implements AutoCloseable {
                 settings.coord(),
                 host.peers()),
             settings.coordinatorOptions().withMemoryBudget(host.memory()));
-    coordinator.lost().whenComplete((_, cause) -> reportIfBug(Futures.unwrap(cause)));
+    Futures.onComplete(coordinator.lost(), (_, cause) -> reportIfBug(Futures.unwrap(cause)));
   }
 
   /// The successor takes over as after any other loss, which would hide the bug.
@@ -149,16 +149,17 @@ final class CoordinatorCandidate implements AutoCloseable {
       return lost;
     }
     Scheduler scheduler = Scheduler.onLoop(host.threads(), loop);
-    CompletableFuture.anyOf(joined.lost(), coordinator.lost())
-        .whenComplete((_, cause) -> fail(cause));
-    members
-        .start()
-        .thenRun(onWatching)
-        .thenCompose(_ -> joined.campaign())
-        .thenRun(() -> hasWon = true)
-        .thenCompose(_ -> scheduler.poll(ttl.dividedBy(100), isAlive, () -> resigned))
-        .thenCompose(alive -> alive ? coordinator.start(this::repair) : Futures.done())
-        .whenComplete((_, failure) -> {
+    Futures.onComplete(
+        CompletableFuture.anyOf(joined.lost(), coordinator.lost()), (_, cause) -> fail(cause));
+    Futures.onComplete(
+        members
+            .start()
+            .thenRun(onWatching)
+            .thenCompose(_ -> joined.campaign())
+            .thenRun(() -> hasWon = true)
+            .thenCompose(_ -> scheduler.poll(ttl.dividedBy(100), isAlive, () -> resigned))
+            .thenCompose(alive -> alive ? coordinator.start(this::repair) : Futures.done()),
+        (_, failure) -> {
           if (failure == null) {
             recovered = true;
           } else {
@@ -223,7 +224,7 @@ final class CoordinatorCandidate implements AutoCloseable {
       response = CompletableFuture.failedFuture(e);
     }
     if (isDdl) {
-      response.whenComplete((_, _) -> runningDdl.decrementAndGet());
+      Futures.onComplete(response, (_, _) -> runningDdl.decrementAndGet());
     }
     return response.isDone() && !response.isCompletedExceptionally()
         ? response
@@ -237,16 +238,18 @@ final class CoordinatorCandidate implements AutoCloseable {
     Runnable abort = () -> result.completeExceptionally(retriable ? notLeader() : outcomeUnknown());
     long key = nextCall.incrementAndGet();
     abortsByCall.put(key, abort);
-    response.whenComplete((value, failure) -> {
-      abortsByCall.remove(key);
-      if (failure == null) {
-        result.complete(value);
-      } else if (retriable && !isElected()) {
-        abort.run();
-      } else {
-        result.completeExceptionally(failure);
-      }
-    });
+    Futures.onComplete(
+        response,
+        (value, failure) -> {
+          abortsByCall.remove(key);
+          if (failure == null) {
+            result.complete(value);
+          } else if (retriable && !isElected()) {
+            abort.run();
+          } else {
+            result.completeExceptionally(failure);
+          }
+        });
     if (resigned) {
       abort.run();
     }

@@ -1,5 +1,6 @@
 package io.elanus.server.node;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Deadline;
@@ -47,8 +48,8 @@ final class Drain {
     CompletableFuture<Void> done = new CompletableFuture<>();
     AtomicInteger polls = new AtomicInteger();
     BooleanSupplier giveUp = () -> reportWait(goal, until, polls.incrementAndGet());
-    executor.execute(
-        () -> scheduler.poll(POLL_INTERVAL, isDone, giveUp).thenRun(() -> done.complete(null)));
+    executor.execute(() ->
+        Futures.onSuccess(scheduler.poll(POLL_INTERVAL, isDone, giveUp), _ -> done.complete(null)));
     return done;
   }
 

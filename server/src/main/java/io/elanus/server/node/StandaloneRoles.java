@@ -100,7 +100,7 @@ public final class StandaloneRoles implements AutoCloseable {
                 settings.coord(),
                 host.peers()),
             settings.coordinatorOptions().withMemoryBudget(host.memory()));
-    coordinator.lost().whenComplete((_, cause) -> stopCoordinator(host, cause));
+    Futures.onComplete(coordinator.lost(), (_, cause) -> stopCoordinator(host, cause));
     GrowingRowStore growingRows = new GrowingRowStore(host.memory());
     streaming = host.newStreamingNode(storage, streamingServices(), growingRows, settings);
     streamingRegistry.add(NODE, wal);

@@ -3,6 +3,7 @@ package io.elanus.server.rpc;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.LoopThread;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryPool;
@@ -140,19 +141,19 @@ public final class InternalServer {
     }
 
     private void serve(ByteBuffer received) {
-      (cpu == null ? invoke(received) : running.runPart(cpu, () -> invoke(received)))
-          .whenCompleteAsync(
-              (response, fault) -> {
-                try {
-                  recorded.end();
-                  if (!cancellation.isCancelled()) {
-                    send(call, encodeResponse(endpoint, response, recorded, fault), cpu);
-                  }
-                } finally {
-                  closed.thenRun(memory::close);
-                }
-              },
-              encode -> LoopThread.offloadIfLarge(endpoint.isRead() ? memory.bytes() : 0, encode));
+      Futures.onComplete(
+          cpu == null ? invoke(received) : running.runPart(cpu, () -> invoke(received)),
+          (response, fault) -> {
+            try {
+              recorded.end();
+              if (!cancellation.isCancelled()) {
+                send(call, encodeResponse(endpoint, response, recorded, fault), cpu);
+              }
+            } finally {
+              Futures.onSuccess(closed, _ -> memory.close());
+            }
+          },
+          encode -> LoopThread.offloadIfLarge(endpoint.isRead() ? memory.bytes() : 0, encode));
     }
 
     @Override
@@ -233,7 +234,7 @@ public final class InternalServer {
                     memory::stopWaiting,
                     remainingNanos - Math.min(MAX_MARGIN_NANOS, remainingNanos / 5),
                     TimeUnit.NANOSECONDS);
-        closed.thenRun(() -> timer.cancel(false));
+        Futures.onSuccess(closed, _ -> timer.cancel(false));
       }
     }
   }

@@ -4,6 +4,7 @@ import com.google.common.primitives.Longs;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.LoopThread;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Clock;
@@ -132,25 +133,27 @@ public final class RpcConnection implements AutoCloseable {
     }
     CompletableFuture<R> decoded = new CompletableFuture<>();
     CompletableFuture<ByteBuffer> responseFrame = new CompletableFuture<>();
-    responseFrame.whenComplete((received, error) ->
-        LoopThread.offloadIfLarge(
-            context.memory().bytes() + (error == null ? received.limit() : 0),
-            () -> {
-              if (error != null) {
-                decoded.completeExceptionally(error);
-                return;
-              }
-              try {
-                InternalBody body = InternalFrames.readResponse(received, context.span());
-                if (endpoint.isRead()) {
-                  reserveAndDecode(endpoint, context, received.limit(), body, decoded);
-                } else {
-                  decoded.complete(body.decode(endpoint.response()));
-                }
-              } catch (RuntimeException e) {
-                decoded.completeExceptionally(e);
-              }
-            }));
+    Futures.onComplete(
+        responseFrame,
+        (received, error) ->
+            LoopThread.offloadIfLarge(
+                context.memory().bytes() + (error == null ? received.limit() : 0),
+                () -> {
+                  if (error != null) {
+                    decoded.completeExceptionally(error);
+                    return;
+                  }
+                  try {
+                    InternalBody body = InternalFrames.readResponse(received, context.span());
+                    if (endpoint.isRead()) {
+                      reserveAndDecode(endpoint, context, received.limit(), body, decoded);
+                    } else {
+                      decoded.complete(body.decode(endpoint.response()));
+                    }
+                  } catch (RuntimeException e) {
+                    decoded.completeExceptionally(e);
+                  }
+                }));
     ClientCall<ByteBuffer, ByteBuffer> call = newCall(endpoint, options);
     CpuMeter cpu = endpoint.isRead() ? context.caller().account().cpu() : null;
     call.start(new ResponseListener(endpoint, tracker, responseFrame, cpu), headers(context, cpu));
@@ -166,7 +169,7 @@ public final class RpcConnection implements AutoCloseable {
                   call.cancel("the request was cancelled", null);
                 }
               });
-      responseFrame.whenComplete((_, _) -> registration.close());
+      Futures.onComplete(responseFrame, (_, _) -> registration.close());
     }
     return decoded;
   }
@@ -208,7 +211,8 @@ public final class RpcConnection implements AutoCloseable {
     memory.force(frameBytes);
     long peakBytes = frameBytes + body.heapBytes();
     CompletableFuture<Void> granted = context.reserve(peakBytes - frameBytes);
-    granted.whenCompleteAsync(
+    Futures.onComplete(
+        granted,
         (_, failure) -> {
           if (failure != null) {
             memory.shrink(frameBytes);

@@ -4,6 +4,7 @@ import com.sun.management.OperatingSystemMXBean;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Clock;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.role.coord.context.CatalogView;
@@ -55,12 +56,12 @@ public record NodeReporter(
       return notActive();
     }
     // Off the event loop, because a view can visit every collection.
-    return CompletableFuture.supplyAsync(
-            () -> new ConsoleViews(active, clock).get(context, request.view()), blocking)
-        .thenCompose(view ->
-            view.thenApplyAsync(
-                state -> new Inspection(new String(WireJson.write(state), StandardCharsets.UTF_8)),
-                blocking));
+    return Futures.done()
+        .thenComposeAsync(
+            _ -> new ConsoleViews(active, clock).get(context, request.view()), blocking)
+        .thenApplyAsync(
+            state -> new Inspection(new String(WireJson.write(state), StandardCharsets.UTF_8)),
+            blocking);
   }
 
   private static <T> CompletableFuture<T> notActive() {

@@ -2,6 +2,7 @@ package io.elanus.server.storage;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.fs.StoreHealth;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Tasks;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
@@ -56,7 +57,7 @@ public final class StorageMonitor implements AutoCloseable {
   /// @return the state to which the store reports its operations
   public StoreHealth add(String name) {
     StoreHealth store = new StoreHealth(name, threads.clock());
-    store.permanentFailure().thenAccept(failure::complete);
+    Futures.onSuccess(store.permanentFailure(), failure::complete);
     watch(name, store::problem);
     return store;
   }

@@ -2,6 +2,7 @@ package io.elanus.server.transport;
 
 import static java.util.Objects.requireNonNull;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.memory.Reservation;
 import io.elanus.role.proxy.api.Peer;
 import io.netty.buffer.ByteBuf;
@@ -163,10 +164,12 @@ final class ClientConnection extends ChannelDuplexHandler {
     int unreserved = memory.tryGrow(bytes) ? 0 : 1;
     memory.force(unreserved * bytes);
     unreservedLogins.addAndGet(unreserved);
-    check.whenComplete((_, _) -> {
-      memory.close();
-      unreservedLogins.addAndGet(-unreserved);
-    });
+    Futures.onComplete(
+        check,
+        (_, _) -> {
+          memory.close();
+          unreservedLogins.addAndGet(-unreserved);
+        });
   }
 
   boolean isIdentified() {
@@ -216,7 +219,7 @@ final class ClientConnection extends ChannelDuplexHandler {
 
   /// Closes the socket at once. Unlike [Channel#close], this does not wait for running requests.
   void abort() {
-    requireNonNull(context).close();
+    NettyFutures.close(requireNonNull(context));
   }
 
   void evict() {
@@ -274,6 +277,7 @@ final class ClientConnection extends ChannelDuplexHandler {
   }
 
   @Override
+  @SuppressWarnings("FutureReturnValueIgnored") // The caller has the promise.
   public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
     unflushedBytes +=
         WRITE_BYTES
@@ -343,7 +347,7 @@ final class ClientConnection extends ChannelDuplexHandler {
       schedule(this::closeIfUnused, ANONYMOUS_IDLE_TIMEOUT);
     } else {
       schedule(this::abortIfAnonymous, CLOSE_TIMEOUT);
-      channel.close();
+      NettyFutures.close(channel);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.elanus.server.transport;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.loop.Futures;
 import io.elanus.frontend.grpc.MethodMessages;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.wire.status.WireStatus;
@@ -137,7 +138,7 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
     if (dispatched == null) {
       event.run();
     } else {
-      dispatched.whenComplete((_, _) -> event.run());
+      Futures.onComplete(dispatched, (_, _) -> event.run());
     }
   }
 

@@ -310,6 +310,7 @@ final class GrpcStream implements CallGate, RequestScope.Carrier {
   }
 
   /// Cancels the call and drops its pending frames.
+  @SuppressWarnings("FutureReturnValueIgnored") // Netty closes the connection if a reset fails.
   void reset(Http2Error error) {
     if (closed || resetSent) {
       return;
@@ -340,6 +341,7 @@ final class GrpcStream implements CallGate, RequestScope.Carrier {
   ///
   /// An identified client first gets time to end the stream itself. HAProxy forwards the reset as
   /// CANCEL, and grpc-js never completes a call that receives that together with its response.
+  @SuppressWarnings("FutureReturnValueIgnored") // Netty closes the connection if a reset fails.
   void onResponseSent() {
     Runnable reset =
         () -> {

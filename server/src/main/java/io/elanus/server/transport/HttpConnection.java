@@ -88,7 +88,7 @@ final class HttpConnection extends ChannelDuplexHandler {
       pipelined.add(part);
     } else {
       ReferenceCountUtil.release(part);
-      context.close();
+      NettyFutures.close(context);
     }
     advance(context);
   }
@@ -160,7 +160,7 @@ final class HttpConnection extends ChannelDuplexHandler {
     if (current != null && current.isDone()) {
       current = null;
       if (closesAfterExchange) {
-        context.close();
+        NettyFutures.close(context);
       }
     }
     while (!pipelined.isEmpty() && acceptsInput() && context.channel().isActive()) {
@@ -183,6 +183,7 @@ final class HttpConnection extends ChannelDuplexHandler {
   /// Lets the running exchange finish when the port shuts down. Handlers close the connection
   /// through their own context, which bypasses this method.
   @Override
+  @SuppressWarnings("FutureReturnValueIgnored") // The caller has the promise.
   public void close(ChannelHandlerContext context, ChannelPromise promise) {
     if (current == null) {
       context.close(promise);
@@ -206,7 +207,7 @@ final class HttpConnection extends ChannelDuplexHandler {
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
     if (event instanceof IdleStateEvent && current == null) {
-      context.close();
+      NettyFutures.close(context);
     } else {
       context.fireUserEventTriggered(event);
     }
@@ -217,6 +218,6 @@ final class HttpConnection extends ChannelDuplexHandler {
     (cause instanceof Error ? log.atError() : log.atDebug())
         .setCause(cause)
         .log("HTTP connection failed");
-    context.close();
+    NettyFutures.close(context);
   }
 }

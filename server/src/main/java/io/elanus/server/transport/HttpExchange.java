@@ -18,6 +18,7 @@ import io.elanus.wire.http.HttpReply;
 import io.elanus.wire.service.CallContext;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.DefaultHttpContent;
@@ -40,7 +41,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -175,11 +175,13 @@ final class HttpExchange implements RequestScope.Carrier {
       onAdmission(call, decision.join());
     } else {
       client.reserveLogin(pendingBytes(), decision);
-      decision.thenAccept(admission ->
-          scope.execute(() -> {
-            onAdmission(call, admission);
-            stateChanged.run();
-          }));
+      Futures.onSuccess(
+          decision,
+          admission ->
+              scope.execute(() -> {
+                onAdmission(call, admission);
+                stateChanged.run();
+              }));
     }
   }
 
@@ -211,8 +213,10 @@ final class HttpExchange implements RequestScope.Carrier {
       state = State.RECEIVING;
       body = new InboundBody(scope, channel.alloc(), (int) declaredLength, this::resume);
       if (HttpUtil.is100ContinueExpected(head)) {
-        channel.writeAndFlush(
-            new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
+        channel
+            .writeAndFlush(
+                new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE))
+            .addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
       }
     }
   }
@@ -264,7 +268,7 @@ final class HttpExchange implements RequestScope.Carrier {
   private void failFraming(@Nullable String reason) {
     requestEnded = true;
     if (isResponseStarted()) {
-      channel.close();
+      NettyFutures.close(channel);
     } else {
       replyWithoutBody(badRequest(reason).withHeaders(CLOSE));
     }
@@ -348,10 +352,11 @@ final class HttpExchange implements RequestScope.Carrier {
   private void handle(byte[] content) {
     state = State.HANDLING;
     scope.monitorTransfer(null);
-    CompletableFuture.completedFuture(content)
-        .thenCompose(handler)
-        .exceptionally(HttpExchange::internalError)
-        .thenAccept(reply -> scope.execute(() -> respondInTurn(reserve(reply))));
+    Futures.onSuccess(
+        CompletableFuture.completedFuture(content)
+            .thenCompose(handler)
+            .exceptionally(HttpExchange::internalError),
+        reply -> scope.execute(() -> respondInTurn(reserve(reply))));
   }
 
   private void respondInTurn(HttpReply reply) {
@@ -425,7 +430,7 @@ final class HttpExchange implements RequestScope.Carrier {
       HttpUtil.setTransferEncodingChunked(response, true);
     }
     scope.monitorTransfer(() -> sentBytes);
-    channel.write(response);
+    channel.write(response).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
     write(() -> Unpooled.wrappedBuffer(reply.body()), reply.remainingChunks());
   }
 
@@ -437,7 +442,7 @@ final class HttpExchange implements RequestScope.Carrier {
     } catch (RuntimeException e) {
       // The status is already sent. Omitting the last chunk tells the client that data is missing.
       log.atError().setCause(e).log("HTTP response failed");
-      channel.close();
+      NettyFutures.close(channel);
       finish();
       return;
     }
@@ -448,7 +453,7 @@ final class HttpExchange implements RequestScope.Carrier {
         .writeAndFlush(last ? new DefaultLastHttpContent(slice) : new DefaultHttpContent(slice))
         .addListener(written -> {
           if (!written.isSuccess()) {
-            channel.close();
+            NettyFutures.close(channel);
             finish();
           } else if (last && !requestEnded && state == State.RESPONDING) {
             state = State.DRAINING;
@@ -474,7 +479,7 @@ final class HttpExchange implements RequestScope.Carrier {
     } else {
       CompletableFuture<ByteBuf> chunk = Futures.submit(scope::offload, serialize);
       Runnable resume = writeInTurn(chunk::join, chunks);
-      chunk.whenComplete((_, _) -> resume.run());
+      Futures.onComplete(chunk, (_, _) -> resume.run());
     }
   }
 
@@ -482,8 +487,7 @@ final class HttpExchange implements RequestScope.Carrier {
   /// not held against the client.
   private Runnable writeInTurn(Supplier<ByteBuf> unsent, Iterator<byte[]> remainingChunks) {
     Runnable next = scope.asServerDelay(() -> write(unsent, remainingChunks));
-    // Unlike execute(), schedule() lets the loop poll its other connections first.
-    return () -> channel.executor().schedule(() -> client.runInTurn(next), 0, TimeUnit.NANOSECONDS);
+    return () -> NettyFutures.runAfterPoll(channel.executor(), () -> client.runInTurn(next));
   }
 
   private void finish() {

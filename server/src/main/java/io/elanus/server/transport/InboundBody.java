@@ -3,6 +3,7 @@ package io.elanus.server.transport;
 import static java.util.Objects.requireNonNull;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.loop.Futures;
 import io.elanus.wire.status.WireStatus;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -136,7 +137,7 @@ final class InboundBody {
     }
     waiting = true;
     scope.monitorTransfer(null);
-    granted.whenComplete((_, error) -> scope.execute(() -> waitEnded(error)));
+    Futures.onComplete(granted, (_, error) -> scope.execute(() -> waitEnded(error)));
   }
 
   private void waitEnded(@Nullable Throwable error) {

@@ -155,10 +155,10 @@ final class LoopScheduler {
     return nanos;
   }
 
-  /// Unlike `execute`, `schedule` lets the loop poll its sockets between two slices.
+  /// The loop polls its sockets between two slices.
   private void scheduleSlice() {
     isScheduled = true;
-    loop.schedule(this::runSlice, 0, TimeUnit.NANOSECONDS);
+    NettyFutures.runAfterPoll(loop, this::runSlice);
   }
 
   private void runSlice() {

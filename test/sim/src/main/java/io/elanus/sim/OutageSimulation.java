@@ -340,13 +340,15 @@ final class OutageSimulation {
 
   private <T> void forbid(String what, CompletableFuture<T> read, Predicate<T> isOutdated) {
     operations++;
-    read.thenAccept(value -> {
-      if (isOutdated.test(value)) {
-        violations.report(
-            Checker.DDL_HISTORY,
-            "a proxy served " + what + " at " + scheduler.nowNanos() / 1_000_000 + " ms");
-      }
-    });
+    Futures.onSuccess(
+        read,
+        value -> {
+          if (isOutdated.test(value)) {
+            violations.report(
+                Checker.DDL_HISTORY,
+                "a proxy served " + what + " at " + scheduler.nowNanos() / 1_000_000 + " ms");
+          }
+        });
   }
 
   // Faults.

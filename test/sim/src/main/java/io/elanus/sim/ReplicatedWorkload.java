@@ -3,6 +3,7 @@ package io.elanus.sim;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
@@ -157,9 +158,9 @@ final class ReplicatedWorkload {
     operations++;
     running++;
     SimSite used = primary;
-    operation
-        .get()
-        .whenComplete((_, failure) -> {
+    Futures.onComplete(
+        operation.get(),
+        (_, failure) -> {
           running--;
           failures += failure == null ? 0 : 1;
           if (followsPrimary

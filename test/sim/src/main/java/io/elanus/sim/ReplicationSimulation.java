@@ -1,6 +1,7 @@
 package io.elanus.sim;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.random.Rng;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.service.DdlRequest;
@@ -215,7 +216,9 @@ final class ReplicationSimulation {
     wan.isolate(former);
     stopWorkload();
     // The promotion itself is interrupted, and the former primary keeps sending.
-    alter(promoted, ReplicateConfig.NONE, /* forcePromote= */ true);
+    Futures.detach(
+        "the interrupted promotion",
+        alter(promoted, ReplicateConfig.NONE, /* forcePromote= */ true));
     pass(rng.nextInt(40));
     startFaults();
     wan.reconnect(former);

@@ -2,6 +2,7 @@ package io.elanus.sim;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
@@ -146,8 +147,9 @@ final class SimClient {
     operations++;
     long startNanos = now();
     Duration limit = maxLatency;
-    runRandomOperation()
-        .whenComplete((_, failure) -> {
+    Futures.onComplete(
+        runRandomOperation(),
+        (_, failure) -> {
           if (failure != null) {
             failures++;
           }

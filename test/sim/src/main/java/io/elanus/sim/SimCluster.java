@@ -2,6 +2,7 @@ package io.elanus.sim;
 
 import io.elanus.base.config.Settings;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
@@ -194,8 +195,9 @@ final class SimCluster implements Deployment {
     machine.jumpClock(slot.clockOffsetMs);
     slot.machine = machine;
     SimMetaStore connection = new SimMetaStore(meta, scheduler, network, machine, mutation);
-    Session.newNodeId(connection)
-        .whenComplete((id, failure) -> {
+    Futures.onComplete(
+        Session.newNodeId(connection),
+        (id, failure) -> {
           if (failure == null) {
             run(slot, machine, connection, id);
           } else {
@@ -282,9 +284,9 @@ final class SimCluster implements Deployment {
     }
     channels.observe(machine, services);
     network.serve(machine, services, node -> node.equals(process.id()));
-    process
-        .start(machine.name())
-        .whenComplete((_, failure) -> {
+    Futures.onComplete(
+        process.start(machine.name()),
+        (_, failure) -> {
           if (failure != null) {
             slot.failedStarts++;
             kill(slot, machine);
@@ -303,7 +305,7 @@ final class SimCluster implements Deployment {
     }
     // Stands in for the client port, which finishes a proxy's requests.
     Duration delay = slot.roles.contains(Role.PROXY) ? PROXY_DRAIN_DELAY : Duration.ZERO;
-    process.markStopping();
+    Futures.detach("announcing the drain", process.markStopping());
     CompletableFuture<Void> portClosed = new CompletableFuture<>();
     machine.timers().after(delay, machine.networkExecutor(), () -> portClosed.complete(null));
     return portClosed
@@ -336,13 +338,15 @@ final class SimCluster implements Deployment {
   private CompletableFuture<Void> restart(Slot slot) {
     long startNanos = scheduler.nowNanos();
     CompletableFuture<Void> ready = new CompletableFuture<>();
-    terminate(slot)
-        .thenRun(() -> {
-          if (scheduler.nowNanos() - startNanos >= STOP_TIMEOUT.toNanos()) {
-            violations.report(Checker.AVAILABILITY, slot.name + " did not hand its work over");
-          }
-          awaitAlive(slot, ready);
-        });
+    Futures.detach(
+        "a restart",
+        terminate(slot)
+            .thenRun(() -> {
+              if (scheduler.nowNanos() - startNanos >= STOP_TIMEOUT.toNanos()) {
+                violations.report(Checker.AVAILABILITY, slot.name + " did not hand its work over");
+              }
+              awaitAlive(slot, ready);
+            }));
     return ready;
   }
 
@@ -379,7 +383,7 @@ final class SimCluster implements Deployment {
       meta.range(KeyRange.prefix(prefix))
           .join()
           .entries()
-          .forEach(it -> meta.keepAlive(it.lease()));
+          .forEach(it -> Futures.detach("a keepalive", meta.keepAlive(it.lease())));
     }
   }
 
@@ -421,7 +425,9 @@ final class SimCluster implements Deployment {
         GrayFailure.ALL.get(faults.nextInt(GrayFailure.ALL.size())).inject(this, faults);
         scheduler.after(FaultInjector.randomDelayNanos(faults, 8_000), this::repair);
       }
-      case 4, 5 -> terminate(slot(hosts().get(faults.nextInt(slots.size()))));
+      case 4, 5 ->
+          Futures.detach(
+              "a graceful stop", terminate(slot(hosts().get(faults.nextInt(slots.size())))));
       case 6 -> interruptMetaStore(Duration.ofNanos(FaultInjector.randomDelayNanos(faults, 2_000)));
       case 0 -> partitionPeers(faults);
       case 1 -> partitionFromMetaStore(faults);

@@ -2,6 +2,7 @@ package io.elanus.sim;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
@@ -75,9 +76,9 @@ final class SimMetaStore implements MetaStore {
             fail(response);
             return;
           }
-          request
-              .get()
-              .whenComplete((value, failure) -> {
+          Futures.onComplete(
+              request.get(),
+              (value, failure) -> {
                 if (isPartitioned() || network.shouldDropResponse()) {
                   fail(response);
                   return;
@@ -184,7 +185,7 @@ final class SimMetaStore implements MetaStore {
   public CompletableFuture<Void> keepAlive(LeaseId lease) {
     if (network.hasLateKeepAlives(machine.name())) {
       CompletableFuture<Void> late = new CompletableFuture<>();
-      send(() -> store.keepAlive(lease));
+      Futures.detach("a late keepalive", send(() -> store.keepAlive(lease)));
       fail(late);
       return late;
     }

@@ -3,6 +3,7 @@ package io.elanus.sim;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.random.Rng;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.server.cluster.Connector;
@@ -388,11 +389,13 @@ final class SimNetwork {
       } catch (IllegalAccessException e) {
         throw new IllegalStateException(e);
       }
-      response.whenComplete((value, failure) -> {
-        if (!host.machine().isDead()) {
-          sendResponse(mutation.mutateResponse(value), failure);
-        }
-      });
+      Futures.onComplete(
+          response,
+          (value, failure) -> {
+            if (!host.machine().isDead()) {
+              sendResponse(mutation.mutateResponse(value), failure);
+            }
+          });
     }
 
     private void sendResponse(@Nullable Object value, @Nullable Throwable failure) {

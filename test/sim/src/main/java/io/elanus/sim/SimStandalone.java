@@ -2,6 +2,7 @@ package io.elanus.sim;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
@@ -112,7 +113,7 @@ final class SimStandalone implements Deployment {
                 objects.store()),
             settings);
     network.serve(started, Map.of(ProxyApi.class, roles.proxy().clientApi()));
-    roles.start().whenComplete((_, failure) -> onStarted(started, failure));
+    Futures.onComplete(roles.start(), (_, failure) -> onStarted(started, failure));
   }
 
   /// Handles the end of startup. Injected disk faults may fail it with `IO_FAILED`; any other error

@@ -1,9 +1,11 @@
 package io.elanus.sim;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.log.WalBackend;
@@ -60,8 +62,9 @@ final class SimWal implements WalBackend {
     scheduler.after(
         network.latencyNanos(),
         () ->
-            log.open(pchannel, term, options)
-                .whenComplete((handle, failure) ->
+            Futures.onComplete(
+                log.open(pchannel, term, options),
+                (handle, failure) ->
                     afterLatency(() -> {
                       if (failure == null) {
                         opened.complete(new Log(handle));
@@ -92,6 +95,7 @@ final class SimWal implements WalBackend {
     return network.isPartitioned(machine.name(), HOST);
   }
 
+  @CanIgnoreReturnValue
   private <T> CompletableFuture<T> failAfter(Duration timeout, CompletableFuture<T> response) {
     machine
         .timers()
@@ -196,7 +200,7 @@ final class SimWal implements WalBackend {
                 : handle.append(records);
         case WAL_WRITES_TWICE -> {
           if (rng.nextInt(60) == 0) {
-            handle.append(records);
+            Futures.detach("a duplicate append", handle.append(records));
           }
           yield handle.append(records);
         }
@@ -214,7 +218,7 @@ final class SimWal implements WalBackend {
         // A prefix of the appends sent before the crash may still arrive.
         lostConnection |= rng.nextInt(3) == 0;
         if (!lostConnection) {
-          store(records);
+          Futures.detach("an append of a dead machine", store(records));
         }
         return;
       }
@@ -231,20 +235,22 @@ final class SimWal implements WalBackend {
               ? CompletableFuture.failedFuture(
                   DbException.withMessageSuffix(ErrorCode.IO_FAILED, "simulated: write failed"))
               : store(records);
-      written.whenComplete((ids, failure) -> {
-        lastResponseNanos =
-            Math.max(lastResponseNanos + 1, scheduler.nowNanos() + network.latencyNanos());
-        scheduler.after(
-            lastResponseNanos - scheduler.nowNanos(),
-            () ->
-                responses.execute(() -> {
-                  if (failure == null) {
-                    response.complete(ids);
-                  } else {
-                    response.completeExceptionally(failure);
-                  }
-                }));
-      });
+      Futures.onComplete(
+          written,
+          (ids, failure) -> {
+            lastResponseNanos =
+                Math.max(lastResponseNanos + 1, scheduler.nowNanos() + network.latencyNanos());
+            scheduler.after(
+                lastResponseNanos - scheduler.nowNanos(),
+                () ->
+                    responses.execute(() -> {
+                      if (failure == null) {
+                        response.complete(ids);
+                      } else {
+                        response.completeExceptionally(failure);
+                      }
+                    }));
+          });
     }
 
     @Override
@@ -256,9 +262,9 @@ final class SimWal implements WalBackend {
     public CompletableFuture<Void> truncate(MessageId before) {
       CompletableFuture<Void> done = new CompletableFuture<>();
       afterLatency(() ->
-          handle
-              .truncate(before)
-              .whenComplete((_, failure) -> {
+          Futures.onComplete(
+              handle.truncate(before),
+              (_, failure) -> {
                 if (failure == null) {
                   done.complete(null);
                 } else {

@@ -3,6 +3,7 @@ package io.elanus.sim;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.Deadline;
 import io.elanus.wire.message.Message;
@@ -101,13 +102,17 @@ final class SimWan {
       return sendLate(from, to, batch);
     }
     if (faulty && rng.nextInt(20) == 0) {
-      after(from, rng.nextInt(4_000))
-          .thenRun(() -> {
+      Futures.onSuccess(
+          after(from, rng.nextInt(4_000)),
+          _ -> {
             if (!isCut(id, to)) {
-              to.proxy(from, rng)
-                  .replicate(
-                      new CallContext(Deadline.after(from.clock(), DUPLICATE_TIMEOUT), "duplicate"),
-                      request);
+              Futures.detach(
+                  "a duplicate request",
+                  to.proxy(from, rng)
+                      .replicate(
+                          new CallContext(
+                              Deadline.after(from.clock(), DUPLICATE_TIMEOUT), "duplicate"),
+                          request));
             }
           });
     }

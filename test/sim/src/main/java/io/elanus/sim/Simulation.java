@@ -1,5 +1,6 @@
 package io.elanus.sim;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.random.Rng;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.message.MessageType;
@@ -275,7 +276,9 @@ public final class Simulation {
       var load =
           new DdlRequest.Load(
               SimClient.DATABASE, SimClient.COLLECTION, List.of(), 1 + rng.nextInt(3), List.of());
-      afterMs(rng.nextInt(14_000), () -> client.proxy().ddl(client.context(), load));
+      afterMs(
+          rng.nextInt(14_000),
+          () -> Futures.detach("a load", client.proxy().ddl(client.context(), load)));
     }
   }
 

@@ -130,7 +130,8 @@ final class ClientEpoch implements AutoCloseable {
     }
     if (lease != null) {
       lease.keepAlive.close();
-      connection.client().getLeaseClient().revoke(lease.lease);
+      // The client is about to close, so a failure is common. The lease then expires.
+      connection.client().getLeaseClient().revoke(lease.lease).exceptionally(_ -> null);
     }
   }
 }

@@ -119,10 +119,12 @@ final class EtcdConnection implements AutoCloseable {
                 config.requestTimeout(),
                 Runnable::run,
                 () -> request.response.completeExceptionally(EtcdErrors.timedOut(config)));
-    request.response.whenComplete((_, _) -> {
-      timer.cancel();
-      remove(request);
-    });
+    Futures.onComplete(
+        request.response,
+        (_, _) -> {
+          timer.cancel();
+          remove(request);
+        });
     attempt(request, target);
     return request.response;
   }
@@ -132,8 +134,9 @@ final class EtcdConnection implements AutoCloseable {
   }
 
   private <T> void attempt(Request<T> request, Client target) {
-    invoke(request.call, target)
-        .whenComplete((result, failure) -> {
+    Futures.onComplete(
+        invoke(request.call, target),
+        (result, failure) -> {
           if (failure == null || EtcdErrors.isRejected(failure)) {
             onResponse(target);
           }
@@ -188,7 +191,7 @@ final class EtcdConnection implements AutoCloseable {
       // A slow request does not show that the member is down.
       Client current = client;
       Tasks.tryExecute(
-          blocking, () -> invoke(this::ping, current).thenRun(() -> onResponse(current)));
+          blocking, () -> Futures.onSuccess(invoke(this::ping, current), _ -> onResponse(current)));
     }
   }
 
@@ -201,12 +204,14 @@ final class EtcdConnection implements AutoCloseable {
     Client candidate = connector.apply(endpoint);
     CompletableFuture<Boolean> responded = invoke(this::ping, candidate).exceptionally(_ -> false);
     threads.timers().after(PROBE_TIMEOUT, Runnable::run, () -> responded.complete(false));
-    responded.thenAcceptAsync(
-        isHealthy -> {
-          Client unused = isHealthy ? moveTo(candidate, endpoint, since) : candidate;
-          unused.close();
-        },
-        blocking);
+    Futures.detach(
+        "trying another etcd member",
+        responded.thenAcceptAsync(
+            isHealthy -> {
+              Client unused = isHealthy ? moveTo(candidate, endpoint, since) : candidate;
+              unused.close();
+            },
+            blocking));
   }
 
   /// Makes `candidate` the current client unless that has responded meanwhile, and returns the

@@ -203,7 +203,7 @@ public final class EtcdMetaStore implements MetaStore {
                     .getWatchClient()
                     .watch(keys.rangeStart(range), option.withRevision(revision).build(), attempt));
     watches.add(watch);
-    watch.closed().thenRun(() -> watches.remove(watch));
+    Futures.onSuccess(watch.closed(), _ -> watches.remove(watch));
     CompletableFuture<Watch> started =
         connection.send(_ -> {
           watch.resume();

@@ -1,5 +1,6 @@
 package io.elanus.adapter.etcd;
 
+import io.elanus.base.loop.Futures;
 import io.etcd.jetcd.api.LeaseGrpc;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -42,12 +43,14 @@ final class KeepAliveInterceptor implements ClientInterceptor {
 
       @Override
       public void start(ClientCall.Listener<R> caller, Metadata headers) {
-        request.thenAccept(message -> {
-          OpenStream<Q, R> stream = (OpenStream<Q, R>) idle.poll();
-          if (stream == null || !stream.trySend(message, caller)) {
-            new OpenStream<>(next.newCall(method, options)).start(headers, message, caller);
-          }
-        });
+        Futures.onSuccess(
+            request,
+            message -> {
+              OpenStream<Q, R> stream = (OpenStream<Q, R>) idle.poll();
+              if (stream == null || !stream.trySend(message, caller)) {
+                new OpenStream<>(next.newCall(method, options)).start(headers, message, caller);
+              }
+            });
       }
 
       @Override

@@ -3,6 +3,7 @@ package io.elanus.adapter.etcd;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.engine.storage.meta.TxnResult;
 import io.etcd.jetcd.ByteSequence;
@@ -93,10 +94,9 @@ final class TxnPipeline {
       unbatchedCount = Math.max(0, unbatchedCount - 1);
       inFlight = true;
     }
-    epoch
-        .revision()
-        .thenCompose(revision -> send(batch, revision))
-        .whenComplete((response, failure) -> {
+    Futures.onComplete(
+        epoch.revision().thenCompose(revision -> send(batch, revision)),
+        (response, failure) -> {
           Runnable completions = handleResponse(calls, response, failure);
           synchronized (lock) {
             inFlight = false;

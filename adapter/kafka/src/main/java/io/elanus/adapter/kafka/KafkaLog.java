@@ -5,6 +5,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Tasks;
 import io.elanus.base.loop.Threads;
@@ -150,7 +151,7 @@ final class KafkaLog implements WalLog {
         deps.threads
             .timers()
             .every(deps.config.requestTimeout(), deps.completions, this::abandonIfStalled);
-    drained.thenRun(stallTimer::cancel);
+    Futures.onSuccess(drained, _ -> stallTimer.cancel());
   }
 
   private record OffsetWaiter(long offset, CompletableFuture<Void> reached) {}
@@ -226,6 +227,7 @@ final class KafkaLog implements WalLog {
 
   /// Sends a batch, blocking while the shared producer buffer is full. Must not be called with
   /// `lock` held: buffer space is freed only after callbacks that acquire it.
+  @SuppressWarnings("FutureReturnValueIgnored") // The callback receives the outcome.
   private void send(Batch batch, List<ByteBuffer> records) {
     for (int i = 0; i < records.size(); i++) {
       int index = i;

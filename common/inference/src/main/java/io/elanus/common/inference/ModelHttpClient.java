@@ -132,7 +132,7 @@ final class ModelHttpClient implements AutoCloseable {
             (cause, retries) ->
                 delayAfter(
                     classify(cause), retries, requestedWait.getAndSet(Duration.ZERO), context),
-            cancelled::thenRun)
+            action -> Futures.onSuccess(cancelled, _ -> action.run()))
         .whenComplete((_, _) -> wakeUp.close());
   }
 
@@ -204,7 +204,8 @@ final class ModelHttpClient implements AutoCloseable {
                   exchange.cancel(true);
                 });
     Cancellation.Registration abort = context.cancellation().onCancel(_ -> exchange.cancel(true));
-    exchange.whenCompleteAsync(
+    Futures.onComplete(
+        exchange,
         (response, failure) -> {
           abort.close();
           timer.cancel();

@@ -61,10 +61,9 @@ public final class DocumentWorker {
       String encoding = in.readUTF();
       CompletableFuture<Void> done = new CompletableFuture<>();
       done.orTimeout(Long.parseLong(args[0]), TimeUnit.SECONDS)
-          .whenComplete((_, timeout) -> {
-            if (timeout != null) {
-              Runtime.getRuntime().halt(TIMED_OUT);
-            }
+          .exceptionally(_ -> {
+            Runtime.getRuntime().halt(TIMED_OUT);
+            return null;
           });
       String response;
       try {

@@ -2,6 +2,7 @@ package io.elanus.engine.model;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Timers;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -164,7 +165,7 @@ final class ModelProcess {
       }
       // Unlike the process, its handle does not wait for a blocked write in order to close the
       // pipe.
-      ended.thenRun(process.toHandle()::destroyForcibly);
+      Futures.onSuccess(ended, _ -> process.toHandle().destroyForcibly());
       context.readers().execute(() -> logOutput(process));
       context.readers().execute(() -> readResponses(process, temporary));
       log.atInfo()

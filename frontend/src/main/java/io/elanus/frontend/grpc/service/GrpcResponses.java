@@ -46,33 +46,36 @@ final class GrpcResponses {
     CallContext context = CallContextInterceptor.current();
     CallResources resources = CallResources.current();
     CompletableFuture<R> future = Futures.call(operation);
-    future.whenComplete((result, failure) -> {
-      if (failure != null) {
-        context.caller().account().failed(failure);
-      }
-      if (failure != null && PermissionDenied.isCauseOf(failure)) {
-        observer.onError(CallerInterceptor.toGrpcStatus(failure).asRuntimeException());
-        return;
-      }
-      T message;
-      if (failure == null) {
-        try {
-          message = onSuccess.apply(result);
-          reserveIfLarge(resources, message);
-        } catch (RuntimeException e) {
-          message = onFailure.apply(toLoggedStatus(e, context));
-        }
-      } else {
-        message = onFailure.apply(toLoggedStatus(failure, context));
-      }
-      if (message instanceof MessageLite sized) {
-        // Reserve even beyond the budget: the call may have taken effect, so it cannot be rejected.
-        resources
-            .network()
-            .force(Math.max(0, sized.getSerializedSize() - resources.network().bytes()));
-      }
-      send(observer, message);
-    });
+    Futures.onComplete(
+        future,
+        (result, failure) -> {
+          if (failure != null) {
+            context.caller().account().failed(failure);
+          }
+          if (failure != null && PermissionDenied.isCauseOf(failure)) {
+            observer.onError(CallerInterceptor.toGrpcStatus(failure).asRuntimeException());
+            return;
+          }
+          T message;
+          if (failure == null) {
+            try {
+              message = onSuccess.apply(result);
+              reserveIfLarge(resources, message);
+            } catch (RuntimeException e) {
+              message = onFailure.apply(toLoggedStatus(e, context));
+            }
+          } else {
+            message = onFailure.apply(toLoggedStatus(failure, context));
+          }
+          if (message instanceof MessageLite sized) {
+            // Reserve even beyond the budget: the call may have taken effect, so it cannot be
+            // rejected.
+            resources
+                .network()
+                .force(Math.max(0, sized.getSerializedSize() - resources.network().bytes()));
+          }
+          send(observer, message);
+        });
   }
 
   /// Descriptions and listings can be far larger than their requests. Unlike a write, they can be

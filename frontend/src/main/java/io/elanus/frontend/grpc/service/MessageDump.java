@@ -5,6 +5,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
@@ -71,13 +72,14 @@ final class MessageDump {
   void start() {
     responses.setOnReadyHandler(this::wake);
     responses.setOnCancelHandler(this::wake);
-    proxy
-        .replicate(context, new Describe())
-        .thenAccept(cluster -> {
-          ReplicationCalls.indexOf(request.getPchannel(), (ClusterState) cluster);
-          read(startPosition());
-        })
-        .whenComplete(this::endIfFailed);
+    Futures.onComplete(
+        proxy
+            .replicate(context, new Describe())
+            .thenAccept(cluster -> {
+              ReplicationCalls.indexOf(request.getPchannel(), (ClusterState) cluster);
+              read(startPosition());
+            }),
+        this::endIfFailed);
   }
 
   private void wake() {
@@ -111,20 +113,21 @@ final class MessageDump {
         new CallContext(Deadline.after(clock, STEP_TIMEOUT), context.requestId())
             .withCaller(context.caller());
     // A read that finds nothing after a timestamp beyond the end shows that no message is missing.
-    proxy
-        .allocTimestamp(step)
-        .thenCompose(now ->
-            proxy
-                .replicate(step, new Dump(new PChannel(request.getPchannel()), from))
-                .thenAccept(response -> {
-                  LogBatch batch = ((Dumped) response).batch();
-                  if (!send(batch) || (batch.next().equals(from) && now.isAfter(end))) {
-                    responses.onCompleted();
-                  } else {
-                    continueWhenReady(batch.next());
-                  }
-                }))
-        .whenComplete(this::endIfFailed);
+    Futures.onComplete(
+        proxy
+            .allocTimestamp(step)
+            .thenCompose(now ->
+                proxy
+                    .replicate(step, new Dump(new PChannel(request.getPchannel()), from))
+                    .thenAccept(response -> {
+                      LogBatch batch = ((Dumped) response).batch();
+                      if (!send(batch) || (batch.next().equals(from) && now.isAfter(end))) {
+                        responses.onCompleted();
+                      } else {
+                        continueWhenReady(batch.next());
+                      }
+                    })),
+        this::endIfFailed);
   }
 
   /// Returns false if the batch reaches beyond the end tick.
@@ -158,7 +161,7 @@ final class MessageDump {
     if (responses.isReady() || responses.isCancelled()) {
       read(from);
     } else {
-      woken.thenRun(() -> continueWhenReady(from));
+      Futures.onComplete(woken.thenRun(() -> continueWhenReady(from)), this::endIfFailed);
     }
   }
 

@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.ErrorType;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Clock;
 import io.elanus.frontend.grpc.convert.ReplicateConfigConverter;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
@@ -76,10 +77,11 @@ final class ReplicationCalls {
   /// call.
   private void info(
       GetReplicateInfoRequest request, StreamObserver<GetReplicateInfoResponse> observer) {
-    proxy
-        .replicate(CallContextInterceptor.current(), new Describe())
-        .thenApply(response -> info(request, (ClusterState) response))
-        .whenComplete((response, failure) -> {
+    Futures.onComplete(
+        proxy
+            .replicate(CallContextInterceptor.current(), new Describe())
+            .thenApply(response -> info(request, (ClusterState) response)),
+        (response, failure) -> {
           if (failure == null) {
             GrpcResponses.send(observer, response);
           } else {

@@ -2,6 +2,7 @@ package io.elanus.frontend.grpc.service;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
@@ -122,9 +123,9 @@ public final class ReplicationStream implements StreamObserver<ReplicateRequest>
             .withCaller(context.caller())
             .withCancellation(context.cancellation());
     HybridTs last = sourceTick(entries.entries().getLast().head());
-    proxy
-        .replicate(call, new Replicate(entries))
-        .whenComplete((_, failure) -> {
+    Futures.onComplete(
+        proxy.replicate(call, new Replicate(entries)),
+        (_, failure) -> {
           context.memory().shrink(bytes);
           if (failure == null) {
             confirm(last);

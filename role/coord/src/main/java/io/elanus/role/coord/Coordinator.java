@@ -270,9 +270,9 @@ public final class Coordinator implements AutoCloseable {
     rootCoord.setServing(true);
     // A recovered broadcast may create a snapshot. The predecessor protected its files only in
     // memory, so they look like garbage until the callback has added it to the catalog.
-    broadcaster
-        .whenRecoveredTasksApplied()
-        .thenRun(() -> dataCoord.startGarbageCollection(broadcaster::isChanging));
+    Futures.onSuccess(
+        broadcaster.whenRecoveredTasksApplied(),
+        _ -> dataCoord.startGarbageCollection(broadcaster::isChanging));
     if (deps.stores().version().current() < deps.stores().version().latest()) {
       log.warn(
           "new features are disabled until the cluster version is raised; run 'elanus upgrade' once no rollback is needed");

@@ -93,10 +93,12 @@ final class AppendAdmission {
               sequencer.dropAbandoned();
               response.completeExceptionally(reason);
             });
-    appended.whenComplete((result, failure) -> {
-      registration.close();
-      Futures.complete(response, result, failure);
-    });
+    Futures.onComplete(
+        appended,
+        (result, failure) -> {
+          registration.close();
+          Futures.complete(response, result, failure);
+        });
     return response;
   }
 
@@ -223,12 +225,13 @@ final class AppendAdmission {
 
     /// Polls until the append is admitted, is cancelled or times out.
     void poll() {
-      scheduler
-          .poll(
+      Futures.onSuccess(
+          scheduler.poll(
               POLL_INTERVAL,
               this::tryAdmit,
-              () -> waitDeadline.hasPassed(threads.clock()) || context.cancellation().isCancelled())
-          .thenAccept(isAdmitted -> {
+              () ->
+                  waitDeadline.hasPassed(threads.clock()) || context.cancellation().isCancelled()),
+          isAdmitted -> {
             if (!isAdmitted && (permit == null || permit.cancel(false))) {
               admitted.completeExceptionally(rateLimited(requests.getFirst()));
             }
@@ -242,7 +245,7 @@ final class AppendAdmission {
         permit =
             (holdsLock(request) ? memory.retries() : memory.appends())
                 .acquire(context.fairKey(request.vchannel()), bytes);
-        permit.thenAccept(admitted::complete);
+        Futures.onSuccess(permit, admitted::complete);
       }
       return admitted.isDone();
     }

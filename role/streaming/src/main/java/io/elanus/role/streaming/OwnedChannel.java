@@ -261,11 +261,12 @@ final class OwnedChannel {
       DbException error =
           DbException.withMessageSuffix(
               ErrorCode.CHANNEL_NOT_AVAILABLE, log.pchannel() + " was closed: " + reason);
-      sequencer
-          .close(error)
-          .thenCompose(_ -> checkpointer.close())
-          .thenCompose(_ -> flusher.close())
-          .whenComplete((_, failure) -> {
+      Futures.onComplete(
+          sequencer
+              .close(error)
+              .thenCompose(_ -> checkpointer.close())
+              .thenCompose(_ -> flusher.close()),
+          (_, failure) -> {
             scanner.close();
             window.clear();
             log.close();

@@ -200,9 +200,9 @@ final class RecoveryCheckpointer {
     timer.cancel();
     CompletableFuture<Void> last = new CompletableFuture<>();
     loop.execute(() ->
-        persisting
-            .thenComposeAsync(_ -> logFailure(persistState()), loop)
-            .whenComplete((_, _) -> last.complete(null)));
+        Futures.onComplete(
+            persisting.thenComposeAsync(_ -> logFailure(persistState()), loop),
+            (_, _) -> last.complete(null)));
     return last.thenRun(loop::close);
   }
 }

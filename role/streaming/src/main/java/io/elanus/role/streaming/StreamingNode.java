@@ -143,9 +143,10 @@ public final class StreamingNode implements StreamingService, WalTail, TailServi
       }
       slots.put(pchannel, new Slot(request.term(), opening));
     }
-    closeSlot(previous, "term " + request.term() + " takes over")
-        .thenCompose(_ -> OwnedChannel.open(channelDeps, pchannel, request.term()))
-        .whenComplete((channel, failure) -> finishOpening(request, opening, channel, failure));
+    Futures.onComplete(
+        closeSlot(previous, "term " + request.term() + " takes over")
+            .thenCompose(_ -> OwnedChannel.open(channelDeps, pchannel, request.term())),
+        (channel, failure) -> finishOpening(request, opening, channel, failure));
     return opening.thenApply(channel -> opened(pchannel, channel));
   }
 
@@ -200,13 +201,14 @@ public final class StreamingNode implements StreamingService, WalTail, TailServi
       }
     }
     if (!stillAssigned) {
-      channel
-          .close("it is no longer assigned to this node")
-          .whenComplete((_, _) ->
+      Futures.onComplete(
+          channel.close("it is no longer assigned to this node"),
+          (_, _) ->
               opening.completeExceptionally(notAvailable(pchannel, "it was closed while opening")));
       return;
     }
-    channel.sequencer().closed().thenAccept(reason -> onChannelClosed(request, channel, reason));
+    Futures.onSuccess(
+        channel.sequencer().closed(), reason -> onChannelClosed(request, channel, reason));
     opening.complete(channel);
   }
 
@@ -217,9 +219,9 @@ public final class StreamingNode implements StreamingService, WalTail, TailServi
         .addKeyValue("pchannel", request.pchannel())
         .addKeyValue("term", request.term())
         .log("PChannel is no longer served: {}", String.valueOf(reason.getMessage()));
-    channel
-        .close("its sequencer stopped")
-        .whenComplete((_, _) -> {
+    Futures.onComplete(
+        channel.close("its sequencer stopped"),
+        (_, _) -> {
           synchronized (lock) {
             removeSlot(request.pchannel(), request.term());
           }

@@ -5,6 +5,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.segment.ObjectPaths;
 import io.elanus.server.cluster.Role;
@@ -180,7 +181,6 @@ final class Population {
         .thenCompose(holds ->
             holds
                 ? CompletableFuture.completedFuture(true)
-                : CompletableFuture.supplyAsync(() -> poll(condition, context), later)
-                    .thenCompose(Function.identity()));
+                : Futures.done().thenComposeAsync(_ -> poll(condition, context), later));
   }
 }

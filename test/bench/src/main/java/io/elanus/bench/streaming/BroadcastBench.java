@@ -1,5 +1,6 @@
 package io.elanus.bench.streaming;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.wire.service.DdlRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -112,11 +113,9 @@ public final class BroadcastBench {
       chain.complete(null);
       return;
     }
-    cluster
-        .coordinator()
-        .catalog()
-        .ddl(cluster.context(), alterRequest(name, number))
-        .whenComplete((_, failure) -> {
+    Futures.onComplete(
+        cluster.coordinator().catalog().ddl(cluster.context(), alterRequest(name, number)),
+        (_, failure) -> {
           if (failure != null) {
             chain.completeExceptionally(failure);
           } else {

@@ -3,6 +3,7 @@ package io.elanus.bench.streaming;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.fs.LocalDirectory;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
@@ -171,10 +172,10 @@ public final class TombstoneBench {
       BroadcastHandle handle = acquireHandle(cluster, broadcaster);
       Map<String, String> properties = properties(key(rng.nextInt(count)));
       long start = System.nanoTime();
-      CompletableFuture.supplyAsync(
-              () -> handle.findOriginal(MessageType.CREATE_COLLECTION, properties),
+      Futures.done()
+          .thenComposeAsync(
+              _ -> handle.findOriginal(MessageType.CREATE_COLLECTION, properties),
               broadcaster.executor())
-          .thenCompose(result -> result)
           .exceptionally(_ -> null) // The digest mismatch is expected and follows the read.
           .join();
       us[i] = (System.nanoTime() - start) / 1e3;

@@ -2,6 +2,7 @@ package io.elanus.engine.log.embedded;
 
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.engine.log.WalErrors;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalReader;
@@ -97,7 +98,7 @@ final class EmbeddedWalLog implements WalLog {
   public void close() {
     if (state == State.OPEN) {
       state = State.CLOSED;
-      writer.persistHighWater();
+      Futures.detach("storing the high-water mark of the WAL", writer.persistHighWater());
     }
   }
 }

@@ -79,19 +79,17 @@ final class LogTruncator {
   private void resume() {
     MessageId before = postponed;
     postponed = MessageId.NONE;
-    log.truncate(before)
-        .whenCompleteAsync(
-            (_, failure) -> {
-              if (failure != null && !log.isClosed()) {
-                LOG.atWarn()
-                    .addKeyValue("pchannel", log.pchannel())
-                    .log(
-                        "WAL truncation failed, retrying: {}",
-                        Futures.unwrap(failure).getMessage());
-                postpone(postponed.isNone() ? before : postponed);
-              }
-            },
-            deps.loop().unlessClosed());
+    Futures.onComplete(
+        log.truncate(before),
+        (_, failure) -> {
+          if (failure != null && !log.isClosed()) {
+            LOG.atWarn()
+                .addKeyValue("pchannel", log.pchannel())
+                .log("WAL truncation failed, retrying: {}", Futures.unwrap(failure).getMessage());
+            postpone(postponed.isNone() ? before : postponed);
+          }
+        },
+        deps.loop().unlessClosed());
   }
 
   /// May run on any thread, but never beside another call.

@@ -1,5 +1,6 @@
 package io.elanus.engine.log.object;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.Invariant;
@@ -456,10 +457,11 @@ final class ObjectLog implements WalLog {
     lease.renewEarly();
     long startNanos = deps.budget.nanoTime();
     reviewLater(upload, startNanos);
-    CompletableFuture.runAsync(
-            () -> directory.objects().put(keyOf(upload), upload.content), deps.blocking)
-        .whenCompleteAsync(
-            (_, failure) -> onAttempt(upload, startNanos, failure), deps.loop.unlessClosed());
+    Futures.onComplete(
+        CompletableFuture.runAsync(
+            () -> directory.objects().put(keyOf(upload), upload.content), deps.blocking),
+        (_, failure) -> onAttempt(upload, startNanos, failure),
+        deps.loop.unlessClosed());
   }
 
   private void reviewLater(Upload upload, long startNanos) {
@@ -527,11 +529,10 @@ final class ObjectLog implements WalLog {
     int inParts = uploads.stream().skip(stored).findFirst().map(Upload::storedRecords).orElse(0);
     CompletableFuture<?> leased =
         stored == 0 && inParts == openRecords.size() ? Futures.done() : lease.check();
-    shared
-        .check(fence)
-        .thenCompose(_ -> leased)
-        .whenCompleteAsync(
-            (_, failure) -> onChecked(stored, inParts, failure), deps.loop.unlessClosed());
+    Futures.onComplete(
+        shared.check(fence).thenCompose(_ -> leased),
+        (_, failure) -> onChecked(stored, inParts, failure),
+        deps.loop.unlessClosed());
   }
 
   private void onChecked(long stored, int inParts, @Nullable Throwable failure) {
@@ -725,6 +726,7 @@ final class ObjectLog implements WalLog {
 
   /// Closes the log, and returns a future that completes when no append is in flight. Must be
   /// called on the event loop.
+  @CanIgnoreReturnValue // It never fails.
   CompletableFuture<Void> drain() {
     if (state == State.OPEN) {
       closeReason = WalErrors.closed(pchannel());

@@ -96,6 +96,7 @@ public final class ObjectWal implements WalBackend {
   }
 
   /// Ends the former epoch and stores the manifest of the new one.
+  @SuppressWarnings("FutureReturnValueIgnored") // The nested future is flattened.
   private CompletableFuture<Opened> recover(
       LogDirectory directory, Fence fence, WalOpenOptions options, int retries) {
     return Futures.submit(deps.blocking(), () -> tryRecover(directory, fence, options))
@@ -148,7 +149,8 @@ public final class ObjectWal implements WalBackend {
       other.fail(WalErrors.fenced(other.pchannel(), other.term()));
     }
     logs.put(log.pchannel(), log);
-    log.sweep(); // The next one finds what a failure leaves behind.
+    // The next sweep finds what a failure leaves behind.
+    Futures.detach("deleting obsolete WAL objects", log.sweep());
     opened.formerPages().forEach(page -> shared.sweepLater(log.pchannel(), page));
     return CompletableFuture.completedFuture(log);
   }

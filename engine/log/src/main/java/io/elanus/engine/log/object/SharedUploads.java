@@ -147,24 +147,24 @@ final class SharedUploads {
     long startNanos = deps.budget().nanoTime();
     String used = page;
     running.add(used);
-    CompletableFuture.runAsync(() -> objects.put(object.key(), content), deps.blocking())
-        .whenCompleteAsync(
-            (_, failure) -> {
-              running.remove(used);
-              timeout.cancel();
-              if (failure == null) {
-                deps.budget().recordUpload(startNanos);
-              }
-              isConfirming = true;
-              try {
-                report.accept(failure == null);
-              } finally {
-                isConfirming = false;
-                fences = null;
-              }
-              sweepLater(pchannel, used);
-            },
-            deps.loop().unlessClosed());
+    Futures.onComplete(
+        CompletableFuture.runAsync(() -> objects.put(object.key(), content), deps.blocking()),
+        (_, failure) -> {
+          running.remove(used);
+          timeout.cancel();
+          if (failure == null) {
+            deps.budget().recordUpload(startNanos);
+          }
+          isConfirming = true;
+          try {
+            report.accept(failure == null);
+          } finally {
+            isConfirming = false;
+            fences = null;
+          }
+          sweepLater(pchannel, used);
+        },
+        deps.loop().unlessClosed());
   }
 
   /// Like [Fence#check], but the members of a shared object share one read of the metadata store.
@@ -216,29 +216,29 @@ final class SharedUploads {
     Sweep sweep = new Sweep();
     unswept.clear();
     deletions.begin(this);
-    Futures.submit(deps.blocking(), sweep::findObsolete)
-        .thenCompose(keys -> deps.deleteAll(keys, objects::deleteListed))
-        .thenCompose(_ -> deps.inParallel(sweep.openLogs(), sweep::updateMarkers))
-        .whenCompleteAsync(
-            (_, failure) -> {
-              isSweeping = false;
-              if (failure == null) {
-                deletions.cancel(this); // It does not show that a log has been truncated.
-                uploadedToPage = page.equals(sweep.nextPage) ? uploadedToPage : 0;
-                page = sweep.nextPage;
-              } else {
-                deletions.end(this, failure);
-              }
-              failedSweeps = failure == null ? 0 : failedSweeps + 1;
-              if (failure != null && RetryPolicy.isWorthLogging(failedSweeps)) {
-                LOG.atWarn()
-                    .log(
-                        "failed to delete shared WAL objects, retrying: {}",
-                        Futures.unwrap(failure).getMessage());
-              }
-              (failure == null ? sweep.withOwnLeft : sweep.pages).forEach(this::sweepLater);
-            },
-            deps.loop().unlessClosed());
+    Futures.onComplete(
+        Futures.submit(deps.blocking(), sweep::findObsolete)
+            .thenCompose(keys -> deps.deleteAll(keys, objects::deleteListed))
+            .thenCompose(_ -> deps.inParallel(sweep.openLogs(), sweep::updateMarkers)),
+        (_, failure) -> {
+          isSweeping = false;
+          if (failure == null) {
+            deletions.cancel(this); // It does not show that a log has been truncated.
+            uploadedToPage = page.equals(sweep.nextPage) ? uploadedToPage : 0;
+            page = sweep.nextPage;
+          } else {
+            deletions.end(this, failure);
+          }
+          failedSweeps = failure == null ? 0 : failedSweeps + 1;
+          if (failure != null && RetryPolicy.isWorthLogging(failedSweeps)) {
+            LOG.atWarn()
+                .log(
+                    "failed to delete shared WAL objects, retrying: {}",
+                    Futures.unwrap(failure).getMessage());
+          }
+          (failure == null ? sweep.withOwnLeft : sweep.pages).forEach(this::sweepLater);
+        },
+        deps.loop().unlessClosed());
   }
 
   /// One search for the shared objects whose parts are all stored elsewhere: in the log's own

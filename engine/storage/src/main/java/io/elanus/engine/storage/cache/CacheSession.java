@@ -2,6 +2,7 @@ package io.elanus.engine.storage.cache;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.time.Deadline;
 import io.elanus.engine.storage.object.ObjectReader;
@@ -225,7 +226,7 @@ public final class CacheSession implements ObjectReader {
   public void copy(String key, MemorySegment target) {
     // The copy may need pages to stay, although it is not a read.
     CompletableFuture<Boolean> copied = new CompletableFuture<>();
-    Executor afterCopy = command -> copied.thenRun(command);
+    Executor afterCopy = command -> Futures.onSuccess(copied, _ -> command.run());
     keys.add(key);
     CachedObject object =
         cache.enter(new CacheFile.Header(key, identity, target.byteSize()), afterCopy);

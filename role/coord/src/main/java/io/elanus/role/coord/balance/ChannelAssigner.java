@@ -465,16 +465,18 @@ public final class ChannelAssigner implements AutoCloseable {
           ChannelAssignment.PREFIX + channel.pchannel.name(),
           WireJson.write(new ChannelAssignment(channel.pchannel, channel.owner(), channel.term)));
     }
-    scheduler
-        .retryWhile(() -> !closed, () -> store.commit(txn), this::onPersistFailed)
-        .thenRun(() -> {
-          for (Channel channel : batch) {
-            channel.storedTerm = channel.term;
-            transition(channel, State.OPENING);
-          }
-          batch.forEach(this::open);
-          requestReconcile(); // An owner may have left or started to stop meanwhile.
-        });
+    Futures.detach(
+        "storing the channel assignments",
+        scheduler
+            .retryWhile(() -> !closed, () -> store.commit(txn), this::onPersistFailed)
+            .thenRun(() -> {
+              for (Channel channel : batch) {
+                channel.storedTerm = channel.term;
+                transition(channel, State.OPENING);
+              }
+              batch.forEach(this::open);
+              requestReconcile(); // An owner may have left or started to stop meanwhile.
+            }));
   }
 
   private void checkAssignment(Channel channel) {
@@ -520,23 +522,23 @@ public final class ChannelAssigner implements AutoCloseable {
         terms.term(channel.pchannel));
     long version = channel.version();
     OpenChannel request = channel.openRequest();
-    nodes
-        .call(channel.owner(), CALL_TIMEOUT, (client, context) -> client.open(context, request))
-        .whenCompleteAsync(
-            (_, failure) -> {
-              if (!isCurrent(channel, version)) {
-                return;
-              }
-              if (failure == null) {
-                channel.failedOpens = 0;
-                setDamage(channel.pchannel, null);
-                nodes.penalties.recordSuccess(channel.owner());
-                transition(channel, State.ASSIGNED);
-              } else {
-                onOpenFailed(channel, WireStatus.classify(failure));
-              }
-            },
-            onLoop);
+    Futures.onComplete(
+        nodes.call(
+            channel.owner(), CALL_TIMEOUT, (client, context) -> client.open(context, request)),
+        (_, failure) -> {
+          if (!isCurrent(channel, version)) {
+            return;
+          }
+          if (failure == null) {
+            channel.failedOpens = 0;
+            setDamage(channel.pchannel, null);
+            nodes.penalties.recordSuccess(channel.owner());
+            transition(channel, State.ASSIGNED);
+          } else {
+            onOpenFailed(channel, WireStatus.classify(failure));
+          }
+        },
+        onLoop);
   }
 
   /// Repeats the call, unless the term is stale or another node may succeed.
@@ -587,18 +589,17 @@ public final class ChannelAssigner implements AutoCloseable {
     long version = channel.version();
     PrepareHandover request = new PrepareHandover(channel.pchannel);
     // After a failure, the next owner only replays more.
-    nodes
-        .call(
+    Futures.onComplete(
+        nodes.call(
             channel.owner(),
             end.remaining(clock),
-            (client, context) -> client.prepareHandover(context, request))
-        .whenCompleteAsync(
-            (_, _) -> {
-              if (isCurrent(channel, version)) {
-                release(channel);
-              }
-            },
-            onLoop);
+            (client, context) -> client.prepareHandover(context, request)),
+        (_, _) -> {
+          if (isCurrent(channel, version)) {
+            release(channel);
+          }
+        },
+        onLoop);
   }
 
   /// Asks the owner to close the channel, until it confirms or its session ends. Even an owner that
@@ -606,18 +607,20 @@ public final class ChannelAssigner implements AutoCloseable {
   private void release(Channel channel) {
     transition(channel, State.RELEASING);
     long version = channel.version();
-    scheduler
-        .retryWhile(
-            () -> isCurrent(channel, version),
-            () -> sendClose(channel),
-            (cause, retries) -> {
-              logFailure("close", channel, retries, WireStatus.classify(cause));
-              return backoff(retries);
-            })
-        .thenRun(() -> {
-          transition(channel, State.UNAVAILABLE);
-          requestReconcile();
-        });
+    Futures.detach(
+        "releasing a channel",
+        scheduler
+            .retryWhile(
+                () -> isCurrent(channel, version),
+                () -> sendClose(channel),
+                (cause, retries) -> {
+                  logFailure("close", channel, retries, WireStatus.classify(cause));
+                  return backoff(retries);
+                })
+            .thenRun(() -> {
+              transition(channel, State.UNAVAILABLE);
+              requestReconcile();
+            }));
   }
 
   private CompletableFuture<Done> sendClose(Channel channel) {

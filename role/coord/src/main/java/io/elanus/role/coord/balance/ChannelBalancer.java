@@ -96,16 +96,15 @@ final class ChannelBalancer {
     // since each move was chosen for the counts that the others leave.
     long version = version();
     probing = true;
-    Futures.allOf(involved, this::probe)
-        .thenCompose(_ -> store.commit(Txn.builder()))
-        .whenCompleteAsync(
-            (_, failure) -> {
-              probing = false;
-              if (failure == null && version() == version) {
-                start(moves, byCount.isEmpty());
-              }
-            },
-            loop);
+    Futures.onComplete(
+        Futures.allOf(involved, this::probe).thenCompose(_ -> store.commit(Txn.builder())),
+        (_, failure) -> {
+          probing = false;
+          if (failure == null && version() == version) {
+            start(moves, byCount.isEmpty());
+          }
+        },
+        loop);
   }
 
   private boolean isStable() {

@@ -105,15 +105,18 @@ final class StreamingNodes {
       return;
     }
     node.polling = true;
-    call(id, POLL_TIMEOUT, (client, context) -> client.openChannels(context, FindOpenChannels.ALL))
-        .whenCompleteAsync(
-            (response, failure) -> {
-              node.polling = false;
-              if (failure == null) {
-                onResponse.accept(response);
-              }
-            },
-            loop.unlessClosed());
+    Futures.onComplete(
+        call(
+            id,
+            POLL_TIMEOUT,
+            (client, context) -> client.openChannels(context, FindOpenChannels.ALL)),
+        (response, failure) -> {
+          node.polling = false;
+          if (failure == null) {
+            onResponse.accept(response);
+          }
+        },
+        loop.unlessClosed());
   }
 
   /// Calls a node. The future fails if the node has left, and at the latest after `timeout`.

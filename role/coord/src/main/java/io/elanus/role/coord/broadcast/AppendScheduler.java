@@ -74,10 +74,11 @@ final class AppendScheduler {
   /// Lets the WAL drop the deduplication entries of a finished broadcast. Best effort: recovery
   /// repeats the call.
   void forget(BroadcastId id, List<VChannel> targets) {
-    wal.forgetBroadcast(
+    Futures.onComplete(
+        wal.forgetBroadcast(
             CallContext.background("forget-" + id),
-            new StreamingService.ForgetBroadcast(id, targets))
-        .whenComplete((_, failure) -> {
+            new StreamingService.ForgetBroadcast(id, targets)),
+        (_, failure) -> {
           if (failure != null) {
             log.atDebug()
                 .addKeyValue("broadcast", id)
@@ -91,9 +92,11 @@ final class AppendScheduler {
   /// are redundant, so they are paced to stay out of the way of recovery. The newest go first,
   /// because the previous coordinator is most likely to have missed those.
   void forgetGradually(List<BroadcastTaskCodec.Tombstone> tombstones) {
-    Futures.forEach(
-        tombstones.reversed().stream().gather(Gatherers.windowFixed(FORGET_BATCH)).toList(),
-        batch -> stopped ? Futures.done() : forgetAndPause(batch));
+    Futures.detach(
+        "forgetting the recovered broadcasts",
+        Futures.forEach(
+            tombstones.reversed().stream().gather(Gatherers.windowFixed(FORGET_BATCH)).toList(),
+            batch -> stopped ? Futures.done() : forgetAndPause(batch)));
   }
 
   private CompletableFuture<Void> forgetAndPause(List<BroadcastTaskCodec.Tombstone> batch) {
@@ -123,7 +126,10 @@ final class AppendScheduler {
             .withSpan(task.message().header().resumeTrace(deps.telemetry().tracer()));
     List<BroadcastTask.Copy> missing =
         task.copies().stream().filter(copy -> !copy.appended).toList();
-    Futures.allOf(missing, copy -> append(context, task, copy)).thenRun(() -> onAttempted(task));
+    Futures.detach(
+        "appending a broadcast",
+        Futures.allOf(missing, copy -> append(context, task, copy))
+            .thenRun(() -> onAttempted(task)));
   }
 
   /// Appends one copy. The future completes on the loop once the outcome is recorded in `task`.

@@ -277,15 +277,17 @@ public final class Broadcaster implements AutoCloseable {
   /// Retries until the outcome is known. If the locks were released while the task might be stored,
   /// recovery could find two pending tasks with conflicting keys.
   private void persist(BroadcastTask task, byte[] encoded) {
-    scheduler
-        .retryWhile(
-            () -> !stopped,
-            () -> deps.store().put(BroadcastTaskCodec.key(task.id()), encoded),
-            (cause, retries) -> onPersistFailed(task, cause, retries))
-        .thenRun(() -> {
-          tasks.completePhase(task, BroadcastTimeline.Phase.PERSIST);
-          appends.submit(task);
-        });
+    Futures.detach(
+        "starting a broadcast",
+        scheduler
+            .retryWhile(
+                () -> !stopped,
+                () -> deps.store().put(BroadcastTaskCodec.key(task.id()), encoded),
+                (cause, retries) -> onPersistFailed(task, cause, retries))
+            .thenRun(() -> {
+              tasks.completePhase(task, BroadcastTimeline.Phase.PERSIST);
+              appends.submit(task);
+            }));
   }
 
   /// Returns the delay before the next attempt, or null if there is none.
@@ -412,13 +414,16 @@ public final class Broadcaster implements AutoCloseable {
         // The predecessor may have stopped between storing the task and its checkpoint. If the
         // metadata were recovered from that checkpoint, the WAL would have copies of a broadcast
         // that no coordinator ever completes (rule S-09).
-        deps.store().checkpoint().thenRunAsync(() -> appends.submit(task), loop::runOrExecute);
+        Futures.detach(
+            "resuming a broadcast",
+            deps.store().checkpoint().thenRunAsync(() -> appends.submit(task), loop::runOrExecute));
       }
     }
-    Futures.allOf(
+    Futures.onSuccess(
+        Futures.allOf(
             backlog.unfinished().stream().filter(task -> !task.isReplicated()).toList(),
-            task -> task.done)
-        .thenRun(() -> recoveredTasksApplied.complete(null));
+            task -> task.done),
+        _ -> recoveredTasksApplied.complete(null));
   }
 
   /// Returns a future that completes when all recovered tasks, except replicated ones, have been

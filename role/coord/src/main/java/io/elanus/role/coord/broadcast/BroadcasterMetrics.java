@@ -1,5 +1,6 @@
 package io.elanus.role.coord.broadcast;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Clock;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
@@ -54,12 +55,14 @@ public final class BroadcasterMetrics {
   void trackTask(BroadcastTask task, Clock clock) {
     pending.incrementAndGet();
     long startNanos = clock.nanoTime();
-    task.done.whenComplete((_, failure) -> {
-      pending.decrementAndGet();
-      if (failure == null) {
-        execution.record(Duration.ofNanos(clock.nanoTime() - startNanos));
-      }
-    });
+    Futures.onComplete(
+        task.done,
+        (_, failure) -> {
+          pending.decrementAndGet();
+          if (failure == null) {
+            execution.record(Duration.ofNanos(clock.nanoTime() - startNanos));
+          }
+        });
   }
 
   void setTombstoneCount(int count) {

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.broadcast;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.loop.Scheduler;
@@ -160,9 +161,11 @@ final class CallbackScheduler {
   /// Commits the callback's effect and then publishes it. A failure repeats only its own step.
   private void run(BroadcastTask task) {
     checkOrder(task);
-    retry(task, () -> commit(task))
-        .thenCompose(effect -> publish(task, effect))
-        .thenRun(() -> finish(task));
+    Futures.detach(
+        "applying a broadcast",
+        retry(task, () -> commit(task))
+            .thenCompose(effect -> publish(task, effect))
+            .thenRun(() -> finish(task)));
   }
 
   /// Computes the callback's effect and commits it with the tombstone. An attempt with an unknown

@@ -54,7 +54,9 @@ final class ForcePromotion {
         complete(task);
       }
     }
-    Futures.allOf(unfinished).thenRunAsync(() -> promote(promotion, tasks), loop);
+    Futures.detach(
+        "the force promotion",
+        Futures.allOf(unfinished).thenRunAsync(() -> promote(promotion, tasks), loop));
   }
 
   /// A replicated task that has appeared since [#begin] would stay partial, because the former

@@ -5,6 +5,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.InvariantViolation;
 import io.elanus.base.id.BroadcastId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
@@ -107,7 +108,7 @@ final class LockAcquirer {
             .cancellation()
             .onCancel(reason ->
                 scheduler.schedule(Duration.ZERO, () -> abandon(waiter, request, reason)));
-    waiter.result.whenComplete((_, _) -> registration.close());
+    Futures.onComplete(waiter.result, (_, _) -> registration.close());
     return waiter.result;
   }
 

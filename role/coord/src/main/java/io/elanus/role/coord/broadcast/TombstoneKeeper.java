@@ -1,6 +1,7 @@
 package io.elanus.role.coord.broadcast;
 
 import io.elanus.base.id.BroadcastId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.time.HybridTs;
@@ -271,20 +272,19 @@ final class TombstoneKeeper {
         entries++;
       }
     }
-    deps.store()
-        .commit(txn)
-        .whenCompleteAsync(
-            (_, failure) -> {
-              deleteInFlight = false;
-              if (failure == null) {
-                deleteEvicted();
-              } else {
-                // A tombstone that stays only lets a successor recognize retries for longer, so
-                // the delete can wait for the next check.
-                pendingDeletes.addAll(batch);
-                log.atWarn().setCause(failure).log("failed to delete tombstones");
-              }
-            },
-            loop);
+    Futures.onComplete(
+        deps.store().commit(txn),
+        (_, failure) -> {
+          deleteInFlight = false;
+          if (failure == null) {
+            deleteEvicted();
+          } else {
+            // A tombstone that stays only lets a successor recognize retries for longer, so
+            // the delete can wait for the next check.
+            pendingDeletes.addAll(batch);
+            log.atWarn().setCause(failure).log("failed to delete tombstones");
+          }
+        },
+        loop);
   }
 }

@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.work.FairQueue;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.role.coord.context.FencedStore;
@@ -283,7 +284,7 @@ public final class CompactionJobs {
         && (jobs.size() > MAX_FINISHED || budget.usedBytes(share) > budget.limitBytes(share))) {
       CompactionJob job = finished.pollLargest();
       jobs.remove(job.id());
-      store.delete(keyOf(job));
+      Futures.detach("deleting a compaction job", store.delete(keyOf(job)));
     }
   }
 
@@ -294,7 +295,7 @@ public final class CompactionJobs {
   private void save(CompactionJob job) {
     jobs.put(job.id(), job);
     // Best effort: if the write is lost, a restart reevaluates the step.
-    store.put(keyOf(job), WireJson.write(job));
+    Futures.detach("storing a compaction job", store.put(keyOf(job), WireJson.write(job)));
   }
 
   /// Returns the status of a job. As in Milvus, an unknown or evicted id is reported as completed.

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.compaction;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -7,6 +8,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
@@ -499,7 +501,8 @@ public final class Compactions {
 
   /// Runs a plan that a user has just requested, regardless of earlier failures.
   CompletableFuture<Void> submitRequested(CompactionPlan plan, SwapHook hook) {
-    deps.runner().reset(deps.attemptsOf(plan));
+    Futures.detach(
+        "resetting the attempts of a compaction", deps.runner().reset(deps.attemptsOf(plan)));
     return submit(plan, hook);
   }
 
@@ -517,6 +520,7 @@ public final class Compactions {
     return submit(manualPlanner(id, CompactionPlanner.Mode.MANUAL).planOf(metas, sortedBy), hook);
   }
 
+  @CanIgnoreReturnValue // The runner reports a failure, and the next check plans again.
   private CompletableFuture<Void> submit(CompactionPlan plan, SwapHook hook) {
     if (horizon.isPremature(plan, loop.wallMs())) {
       return CompletableFuture.failedFuture(

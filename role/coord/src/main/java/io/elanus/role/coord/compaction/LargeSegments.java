@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.context.CoordinatorDeps;
@@ -170,7 +171,9 @@ final class LargeSegments {
     fallbackBytes.put(plan.collection(), half);
     deps.shared().loop().schedule(FALLBACK, () -> fallbackBytes.remove(plan.collection(), half));
     if (AttemptTracker.isRejection(error)) {
-      deps.runner().reset(deps.attemptsOf(plan)); // Smaller compactions of the inputs may fit.
+      // Smaller compactions of the inputs may fit.
+      Futures.detach(
+          "resetting the attempts of a compaction", deps.runner().reset(deps.attemptsOf(plan)));
     }
   }
 

@@ -173,7 +173,7 @@ public final class FencedStore {
             guard.onCatalogChanged();
           }
           if (changes.puts().stream().anyMatch(put -> SOON_CHECKPOINTED_KEYS.contains(put.key()))) {
-            checkpoint();
+            Futures.detach("the metadata checkpoint", checkpoint());
           }
           return changes.puts().stream()
                   .anyMatch(put -> CHECKPOINTED_PREFIXES.stream().anyMatch(put.key()::startsWith))

@@ -3,6 +3,7 @@ package io.elanus.role.coord.context;
 import com.google.errorprone.annotations.FormatMethod;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.error.InvariantViolation;
+import io.elanus.base.loop.Futures;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -34,6 +35,6 @@ public final class Invariants {
 
   /// Adds a listener for the first violation. It runs on the checking thread and must not block.
   public void onViolation(Consumer<InvariantViolation> listener) {
-    violated.thenAccept(listener);
+    Futures.onSuccess(violated, listener);
   }
 }

@@ -377,13 +377,15 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
       return transfer.isCompactionPaused();
     }
 
-    /// The outcome is ignored, because the next check repeats the request.
+    /// A failure is only logged, because the next check repeats the request.
     @Override
     public void requestFlush(CollectionMeta collection) {
-      loop.rpc(
-          "flush collection " + collection.id() + " for a compaction",
-          Duration.ofSeconds(10),
-          context -> sealer.seal(context, collection));
+      Futures.detach(
+          "flushing for a compaction",
+          loop.rpc(
+              "flush collection " + collection.id() + " for a compaction",
+              Duration.ofSeconds(10),
+              context -> sealer.seal(context, collection)));
     }
 
     @Override

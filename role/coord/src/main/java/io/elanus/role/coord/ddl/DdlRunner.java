@@ -87,11 +87,13 @@ final class DdlRunner {
     if (!repeating.contains(description) && isNeeded.getAsBoolean() && repeating.add(description)) {
       Supplier<CompletableFuture<Boolean>> attempt =
           () -> step.get().thenApply(_ -> !isNeeded.getAsBoolean());
-      scheduler()
-          .delay(interval)
-          .thenCompose(_ -> Repeat.untilDone(scheduler(), description, interval, attempt))
-          .thenRun(() -> repeating.remove(description))
-          .thenRun(() -> repeatWhile(description, interval, isNeeded, step));
+      Futures.detach(
+          description,
+          scheduler()
+              .delay(interval)
+              .thenCompose(_ -> Repeat.untilDone(scheduler(), description, interval, attempt))
+              .thenRun(() -> repeating.remove(description))
+              .thenRun(() -> repeatWhile(description, interval, isNeeded, step)));
     }
   }
 

@@ -2,6 +2,7 @@ package io.elanus.role.coord.ddl;
 
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.secret.Bcrypt;
 import io.elanus.base.time.HybridTs;
@@ -97,9 +98,11 @@ public final class RootCoord {
         new ProxyInvalidator(deps.nodes().proxies(), deps.runtime().threads(), loop);
     invalidator = proxies;
     CatalogCallbacks.register(registry, catalog, placer, proxies, listeners, restores, clusterId());
-    startedServing
-        .thenCompose(_ -> proxies.invalidateEverything())
-        .thenRun(() -> proxyCachesInvalidated.complete(null));
+    Futures.detach(
+        "invalidating the caches of the proxies",
+        startedServing
+            .thenCompose(_ -> proxies.invalidateEverything())
+            .thenRun(() -> proxyCachesInvalidated.complete(null)));
   }
 
   /// Makes the proxies look a collection up again, so that they learn that it accepts no writes.
@@ -107,9 +110,11 @@ public final class RootCoord {
   public void announceWriteDenial(CollectionId id) {
     CollectionMeta meta = catalog.collection(id);
     if (meta != null && announcing.add(id)) {
-      Objects.requireNonNull(invalidator)
-          .invalidate(meta.owner().databaseName(), List.of(meta.name()), id)
-          .thenRun(() -> announcing.remove(id));
+      Futures.detach(
+          "announcing a denial of writes",
+          Objects.requireNonNull(invalidator)
+              .invalidate(meta.owner().databaseName(), List.of(meta.name()), id)
+              .thenRun(() -> announcing.remove(id)));
     }
   }
 
@@ -171,7 +176,10 @@ public final class RootCoord {
             access,
             deps.config().users(),
             deps.runtime().threads().blocking("coord/root-password"));
-    startedServing.thenCompose(_ -> rootPassword.effective()); // Also without authorization.
+    // Also without authorization.
+    Futures.detach(
+        "examining the password of root",
+        startedServing.thenCompose(_ -> rootPassword.effective()));
     DropRetention retention =
         new DropRetention(
             catalog,
@@ -181,10 +189,10 @@ public final class RootCoord {
             replicator::isSecondaryShortOfSpace,
             dataCoord.segmentCatalog()::storedBytes);
     addListener(retention);
-    startedServing.thenRun(retention::start);
+    Futures.onSuccess(startedServing, _ -> retention.start());
     IndexReplacer replacer = new IndexReplacer(catalog, runner, dataCoord);
     addListener(replacer);
-    startedServing.thenRun(replacer::start);
+    Futures.onSuccess(startedServing, _ -> replacer.start());
     return new CatalogServiceImpl(
         catalog,
         runner,

@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.loop.Duty;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
@@ -305,28 +306,32 @@ public final class GarbageCollector {
 
   /// Removes a segment's record if the checkpoint has passed its rows and no record refers to it.
   private void removeRecord(CollectionId collection, SegmentId segment) {
-    segments.changeThen(
-        collection,
-        (state, change) -> {
-          SegmentRecord record = state.record(segment);
-          if (record == null) {
-            return true;
-          }
-          SegmentMeta meta = record.meta();
-          if (!state.checkpointTick(meta.location().vchannel()).isAtLeast(meta.stats().maxTs())) {
-            return false;
-          }
-          if (!state.inputsOf(segment).isEmpty()) {
-            return false;
-          }
-          change.remove(segment);
-          return true;
-        },
-        () -> {
-          if (filesDeleted.remove(segment)) {
-            collect(collection); // The record of its successor may be removable now.
-          }
-        });
+    Futures.detach(
+        "removing the record of a segment",
+        segments.changeThen(
+            collection,
+            (state, change) -> {
+              SegmentRecord record = state.record(segment);
+              if (record == null) {
+                return true;
+              }
+              SegmentMeta meta = record.meta();
+              if (!state
+                  .checkpointTick(meta.location().vchannel())
+                  .isAtLeast(meta.stats().maxTs())) {
+                return false;
+              }
+              if (!state.inputsOf(segment).isEmpty()) {
+                return false;
+              }
+              change.remove(segment);
+              return true;
+            },
+            () -> {
+              if (filesDeleted.remove(segment)) {
+                collect(collection); // The record of its successor may be removable now.
+              }
+            }));
   }
 
   /// Returns whether the delta log is no longer needed, disregarding snapshots.
@@ -341,20 +346,23 @@ public final class GarbageCollector {
   }
 
   private void removeDelta(CollectionId collection, DeltaLogMeta delta) {
-    segments.changeThen(
-        collection,
-        (state, change) -> {
-          // This runs after the changes that were queued before it, which may have added a segment
-          // that needs the log. A snapshot may have captured it meanwhile too.
-          if (state.delta(delta.id()) == null
-              || capturer.isReferenced(delta)
-              || !isObsolete(state, delta)) {
-            return false;
-          }
-          change.removeDelta(delta.id());
-          return true;
-        },
-        () -> discard(delta.path()));
+    Futures.detach(
+        "removing the record of a delta log",
+        segments.changeThen(
+            collection,
+            (state, change) -> {
+              // This runs after the changes that were queued before it, which may have added a
+              // segment
+              // that needs the log. A snapshot may have captured it meanwhile too.
+              if (state.delta(delta.id()) == null
+                  || capturer.isReferenced(delta)
+                  || !isObsolete(state, delta)) {
+                return false;
+              }
+              change.removeDelta(delta.id());
+              return true;
+            },
+            () -> discard(delta.path())));
   }
 
   /// Removes all files and records of a collection after the drop tolerance.

@@ -138,7 +138,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
             context.store().budget(),
             this::isUnsent,
             // Best effort: a record that remains expires again after the next start.
-            this::forget);
+            id -> Futures.detach("deleting an import job", forget(id)));
     dataCoord.attach(
         new JobHolds(
             runs.values(), history, this::isUnsent, this::lacksRestoredRows, this::mayHaveCommit));
@@ -480,11 +480,13 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   private void stopWriting(HybridTs ts) {
     for (NodeId node : deps.nodes().nodes()) {
       // Best effort: the result of a task that keeps running is ignored.
-      deps.loop()
-          .rpc(
-              "stop import",
-              STOP_TIMEOUT,
-              context -> deps.nodes().node(node).stopImport(context, new StopImport(ts)));
+      Futures.detach(
+          "stopping an import",
+          deps.loop()
+              .rpc(
+                  "stop import",
+                  STOP_TIMEOUT,
+                  context -> deps.nodes().node(node).stopImport(context, new StopImport(ts))));
     }
   }
 

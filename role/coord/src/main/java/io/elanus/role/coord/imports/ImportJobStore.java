@@ -1,5 +1,6 @@
 package io.elanus.role.coord.imports;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.Txn;
@@ -99,25 +100,27 @@ public final class ImportJobStore {
       DataLoop loop,
       Reader<T> reader,
       CompletableFuture<Void> done) {
-    store
-        .range(range, type == ImportJob.class ? JOBS_PER_PAGE : RESULTS_PER_PAGE)
-        .thenCompose(page ->
-            loop.run(() -> {
-              for (KeyValue entry : page.entries()) {
-                T value = WireJson.read(entry.value(), type);
-                if (reader.accept(jobIdOf(entry.key()), value, entry.value().length)) {
-                  budget().add(entry.key(), entry.value());
-                }
-              }
-              // Neither nesting nor chaining the next read, which would keep every page reachable.
-              if (page.more()) {
-                KeyRange rest = range.after(page.entries().getLast().key());
-                loop.post(() -> readPage(rest, type, loop, reader, done));
-              } else {
-                done.complete(null);
-              }
-            }))
-        .whenComplete((_, failure) -> {
+    Futures.onComplete(
+        store
+            .range(range, type == ImportJob.class ? JOBS_PER_PAGE : RESULTS_PER_PAGE)
+            .thenCompose(page ->
+                loop.run(() -> {
+                  for (KeyValue entry : page.entries()) {
+                    T value = WireJson.read(entry.value(), type);
+                    if (reader.accept(jobIdOf(entry.key()), value, entry.value().length)) {
+                      budget().add(entry.key(), entry.value());
+                    }
+                  }
+                  // Neither nesting nor chaining the next read, which would keep every page
+                  // reachable.
+                  if (page.more()) {
+                    KeyRange rest = range.after(page.entries().getLast().key());
+                    loop.post(() -> readPage(rest, type, loop, reader, done));
+                  } else {
+                    done.complete(null);
+                  }
+                })),
+        (_, failure) -> {
           if (failure != null) {
             done.completeExceptionally(failure);
           }

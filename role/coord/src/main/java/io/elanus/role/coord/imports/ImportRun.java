@@ -1,5 +1,6 @@
 package io.elanus.role.coord.imports;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
@@ -415,6 +416,7 @@ final class ImportRun {
   }
 
   /// Gives the job a new timestamp, so that earlier deletes do not apply to its rows.
+  @CanIgnoreReturnValue // onSaveFailed handles a failure.
   private CompletableFuture<Void> commit() {
     // Set before the allocation, so that no delta log above the new timestamp is collected.
     commitRequested = true;
@@ -434,6 +436,7 @@ final class ImportRun {
 
   // Persistence of the job's record.
 
+  @CanIgnoreReturnValue // onSaveFailed handles a failure.
   private CompletableFuture<Void> finish(ImportPhase terminalPhase, String reason) {
     return save(
         job.finished(
@@ -442,6 +445,7 @@ final class ImportRun {
 
   /// Persists `next` and then makes it current. After a failed write the step runs again, unless
   /// this coordinator has been deposed.
+  @CanIgnoreReturnValue // onSaveFailed handles a failure.
   private CompletableFuture<Void> save(ImportJob next) {
     CompletableFuture<Void> saved = beginSave();
     deps.loop().finish(deps.store().putJob(next), (_, error) -> endSave(next, error));
@@ -449,6 +453,7 @@ final class ImportRun {
   }
 
   /// Blocks [#step] until [#endSave], and returns the future that the latter completes.
+  @CanIgnoreReturnValue // onSaveFailed handles a failure.
   private CompletableFuture<Void> beginSave() {
     if (pendingSave == null) {
       pendingSave = new CompletableFuture<>();

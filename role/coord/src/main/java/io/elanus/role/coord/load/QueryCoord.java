@@ -9,6 +9,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.role.coord.context.CatalogView;
@@ -309,10 +310,12 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     } else if (collection == null) {
       ReleaseSegments request = new ReleaseSegments(segmentIds, loadContext.epoch);
       // The next inventory retries a failure.
-      loop.rpc(
-          "release segments " + segmentIds,
-          config.segmentTimeout(),
-          context -> loadContext.queryNodes.node(node).release(context, request));
+      Futures.detach(
+          "releasing segments",
+          loop.rpc(
+              "release segments " + segmentIds,
+              config.segmentTimeout(),
+              context -> loadContext.queryNodes.node(node).release(context, request)));
     }
   }
 

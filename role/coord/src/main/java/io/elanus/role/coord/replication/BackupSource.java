@@ -1,5 +1,6 @@
 package io.elanus.role.coord.replication;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
@@ -284,6 +285,7 @@ final class BackupSource {
     return deps.context().store().put(LAST_BACKUP_KEY, value).thenRun(() -> completedMs = nowMs);
   }
 
+  @CanIgnoreReturnValue // It is already complete.
   CompletableFuture<Void> end(long id) {
     Backup backup = backups.remove(id);
     if (backup != null) {

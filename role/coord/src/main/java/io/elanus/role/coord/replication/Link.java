@@ -308,9 +308,9 @@ final class Link implements LogSession.Owner {
       end(DRAINED);
       return;
     }
-    deps.call(lifetime, HEARTBEAT_TIMEOUT, peer::describe)
-        .thenAccept(this::onDescribed)
-        .whenComplete((_, failure) -> {
+    Futures.onComplete(
+        deps.call(lifetime, HEARTBEAT_TIMEOUT, peer::describe).thenAccept(this::onDescribed),
+        (_, failure) -> {
           if (failure != null) {
             onFailed(Futures.errorOf(failure));
           }
@@ -392,12 +392,14 @@ final class Link implements LogSession.Owner {
     LinkProgress stored = shared.store().of(target);
     LinkProgress fenced =
         new LinkProgress(stored.linkId(), stored.epoch(), stored.channels(), ended, superseded);
-    deps.retry(lifetime, _ -> shared.store().save(id(), fenced))
-        .thenCompose(_ -> deps.retry(lifetime, _ -> shared.announceFence().get()))
-        .thenRun(() -> {
-          isFenceAnnounced = true;
-          connect();
-        });
+    Futures.detach(
+        "fencing the superseded primary",
+        deps.retry(lifetime, _ -> shared.store().save(id(), fenced))
+            .thenCompose(_ -> deps.retry(lifetime, _ -> shared.announceFence().get()))
+            .thenRun(() -> {
+              isFenceAnnounced = true;
+              connect();
+            }));
   }
 
   private void resume(ClusterState remote) {
@@ -478,9 +480,10 @@ final class Link implements LogSession.Owner {
   private void startCopy() {
     superseded = false;
     isFenceAnnounced = false;
-    deps.retry(lifetime, _ -> deps.timestamp(2))
-        .thenCompose(now -> ended == null ? copy(now.value()) : Futures.done())
-        .whenComplete((_, failure) -> {
+    Futures.onComplete(
+        deps.retry(lifetime, _ -> deps.timestamp(2))
+            .thenCompose(now -> ended == null ? copy(now.value()) : Futures.done()),
+        (_, failure) -> {
           copy = null;
           retain(null);
           if (!isActive()) {
@@ -572,8 +575,9 @@ final class Link implements LogSession.Owner {
         && !saving
         && !progress().equals(shared.store().of(target))) {
       saving = true;
-      deps.call(lifetime, _ -> shared.store().save(id(), progress()))
-          .whenComplete((_, _) -> {
+      Futures.onComplete(
+          deps.call(lifetime, _ -> shared.store().save(id(), progress())),
+          (_, _) -> {
             saving = false;
             shared.onRetentionChanged().run();
           });
@@ -605,14 +609,14 @@ final class Link implements LogSession.Owner {
       return;
     }
     beating = true;
-    current
-        .call(
+    Futures.onComplete(
+        current.call(
             HEARTBEAT_TIMEOUT,
             context ->
                 deps.timestamp(1)
                     .thenCompose(now ->
-                        peer.send(context, new Heartbeat(epoch, now, /* advanceIds= */ false))))
-        .whenComplete((response, failure) -> {
+                        peer.send(context, new Heartbeat(epoch, now, /* advanceIds= */ false)))),
+        (response, failure) -> {
           isShortOfSpace = failure == null && response.shortOfSpace();
           if (!current.equals(session)) {
             return;
@@ -639,7 +643,10 @@ final class Link implements LogSession.Owner {
     LinkProgress last = progress();
     stop();
     reportEnd(reason);
-    deps.retry(lifetime, _ -> shared.store().save(id(), last)).thenRun(shared.onRetentionChanged());
+    Futures.detach(
+        "storing the end of a link",
+        deps.retry(lifetime, _ -> shared.store().save(id(), last))
+            .thenRun(shared.onRetentionChanged()));
   }
 
   private void reportEnd(String reason) {
@@ -652,13 +659,15 @@ final class Link implements LogSession.Owner {
   }
 
   private void stepAfter(CompletableFuture<?> preparation) {
-    preparation.whenComplete((_, failure) -> {
-      if (failure == null) {
-        step();
-      } else if (session != null) {
-        onFailed(Futures.errorOf(failure));
-      }
-    });
+    Futures.onComplete(
+        preparation,
+        (_, failure) -> {
+          if (failure == null) {
+            step();
+          } else if (session != null) {
+            onFailed(Futures.errorOf(failure));
+          }
+        });
   }
 
   // Events of the session.

@@ -112,12 +112,12 @@ final class LogSession {
 
   /// Passes the result of a call to `next` and steps the senders, or ends the session on an error.
   <T> void then(CompletableFuture<T> call, Consumer<T> next) {
-    call.thenAccept(
-            value -> {
-              next.accept(value);
-              step();
-            })
-        .whenComplete((_, failure) -> {
+    Futures.onComplete(
+        call.thenAccept(value -> {
+          next.accept(value);
+          step();
+        }),
+        (_, failure) -> {
           if (failure != null && isOpen()) {
             owner.onFailed(Futures.errorOf(failure));
           }

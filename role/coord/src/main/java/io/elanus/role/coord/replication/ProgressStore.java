@@ -76,8 +76,8 @@ public final class ProgressStore {
             .thenApply(_ -> {
               stored.put(target, progress);
               if (progress.superseded()) {
-                store.checkpoint(); // In the background, because the fence must not wait for the
-                // object store.
+                // In the background, because the fence must not wait for the object store.
+                Futures.detach("the metadata checkpoint", store.checkpoint());
               }
               return true;
             });

@@ -85,7 +85,7 @@ final class SyncPoints {
     public void close() {
       if (closed.compareAndSet(false, true)) {
         captured.completeExceptionally(DbException.invalid("sync point " + id + " was abandoned"));
-        captured.thenAccept(capture -> deps.segments().unpin(capture.files()));
+        Futures.onSuccess(captured, capture -> deps.segments().unpin(capture.files()));
       }
     }
   }
@@ -116,11 +116,13 @@ final class SyncPoints {
     deps.segments().pauseCompaction();
     expected.put(id, expectation);
     Timers.Cancellable timeout = deps.loop().schedule(MAX_WAIT, expectation::close);
-    expectation.captured.whenComplete((_, _) -> {
-      timeout.cancel();
-      expected.remove(id, expectation);
-      deps.segments().resumeCompaction();
-    });
+    Futures.onComplete(
+        expectation.captured,
+        (_, _) -> {
+          timeout.cancel();
+          expected.remove(id, expectation);
+          deps.segments().resumeCompaction();
+        });
     return expectation;
   }
 

@@ -3,6 +3,7 @@ package io.elanus.role.coord.resourcegroup;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Futures;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.context.FencedStore;
@@ -91,9 +92,9 @@ public final class ResourceGroupManager implements ReplicaNodes {
       return;
     }
     GroupNodes current = membership.get().stored();
-    store
-        .put(NODES_KEY, WireJson.write(current))
-        .whenComplete((_, failure) -> {
+    Futures.onComplete(
+        store.put(NODES_KEY, WireJson.write(current)),
+        (_, failure) -> {
           if (failure == null) {
             persisted = current;
           }

@@ -1,6 +1,8 @@
 package io.elanus.role.coord.scrub;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.loop.Futures;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.context.FencedStore;
@@ -78,15 +80,17 @@ final class ScrubStore {
   /// some work.
   void savePosition(@Nullable Entry position) {
     if (position != null) {
-      store.put(POSITION_KEY, WireJson.write(position));
+      Futures.detach(
+          "storing the scrub's position", store.put(POSITION_KEY, WireJson.write(position)));
     } else if (hasPosition) {
-      store.delete(POSITION_KEY);
+      Futures.detach("deleting the scrub's position", store.delete(POSITION_KEY));
     }
     hasPosition = position != null;
   }
 
   /// Stores the losses among the findings, with retries. The future completes normally, on the
   /// loop, after the first attempt.
+  @CanIgnoreReturnValue
   CompletableFuture<Boolean> saveDamage() {
     return attemptSave()
         .exceptionally(_ -> {

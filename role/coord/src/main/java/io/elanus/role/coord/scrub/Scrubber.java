@@ -467,7 +467,7 @@ public final class Scrubber {
       rebuildIndex.accept(Objects.requireNonNull(file.segment()), file.path());
     } else if (pruning.isDone()) {
       // A successor repeats the pass soon, because only some of the findings are stored.
-      store.delete(LAST_PASS_KEY);
+      Futures.detach("deleting the time of the last scrub", store.delete(LAST_PASS_KEY));
       if (!pass.isRunning) {
         schedulePass(MIN_DELAY);
       }
@@ -629,7 +629,9 @@ public final class Scrubber {
       }
       boolean isClean = findings.values().stream().allMatch(Finding::isRebuilt);
       if (isClean) {
-        store.put(LAST_PASS_KEY, WireJson.write(loop.wallMs()));
+        Futures.detach(
+            "storing the time of the last scrub",
+            store.put(LAST_PASS_KEY, WireJson.write(loop.wallMs())));
       }
       schedulePass(isClean ? config.interval() : MIN_DELAY);
     }

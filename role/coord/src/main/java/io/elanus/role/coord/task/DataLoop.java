@@ -113,9 +113,9 @@ public final class DataLoop {
   private static <T> void respond(
       Supplier<CompletableFuture<T>> request, CompletableFuture<T> response) {
     try {
-      request
-          .get()
-          .whenComplete((value, failure) ->
+      Futures.onComplete(
+          request.get(),
+          (value, failure) ->
               Futures.complete(response, value, failure == null ? null : Futures.errorOf(failure)));
     } catch (DbException e) {
       response.completeExceptionally(e);
@@ -162,8 +162,10 @@ public final class DataLoop {
   /// Ends a chain of futures: passes the value, or else the error, to `last` in a new task on the
   /// loop. What `last` throws is a fault, whereas a future would swallow it.
   public <T> void finish(CompletableFuture<T> future, BiConsumer<T, @Nullable DbException> last) {
-    future.whenComplete((value, failure) ->
-        post(() -> last.accept(value, failure == null ? null : Futures.errorOf(failure))));
+    Futures.onComplete(
+        future,
+        (value, failure) ->
+            post(() -> last.accept(value, failure == null ? null : Futures.errorOf(failure))));
   }
 
   /// Calls another role. The future completes [on the loop][#onLoop]. After `timeout` it fails with
@@ -223,9 +225,7 @@ public final class DataLoop {
     CompletableFuture<Boolean> met = new CompletableFuture<>();
     Deadline deadline = Deadline.after(clock, maxWait);
     post(() ->
-        scheduler
-            .poll(interval, condition, () -> deadline.hasPassed(clock))
-            .thenAccept(met::complete));
+        Futures.forward(scheduler.poll(interval, condition, () -> deadline.hasPassed(clock)), met));
     return met;
   }
 

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.task;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.loop.Scheduler;
@@ -36,6 +37,7 @@ public final class Repeat {
   ///
   /// @param description names the step in the log
   /// @return completes on the thread that completed the last step. Cancel it to stop repeating.
+  @CanIgnoreReturnValue
   public static CompletableFuture<Void> untilDone(
       Scheduler scheduler,
       String description,
@@ -46,6 +48,7 @@ public final class Repeat {
 
   /// Like the other `untilDone`, with an interval that depends on the number of consecutive
   /// failures.
+  @CanIgnoreReturnValue
   public static CompletableFuture<Void> untilDone(
       Scheduler scheduler,
       String description,
@@ -60,8 +63,9 @@ public final class Repeat {
     if (done.isDone()) {
       return;
     }
-    Futures.call(step)
-        .whenComplete((isDone, failure) -> {
+    Futures.onComplete(
+        Futures.call(step),
+        (isDone, failure) -> {
           if (done.isDone() || (failure == null && isDone)) {
             done.complete(null);
             return;

@@ -3,6 +3,7 @@ package io.elanus.role.coord.tso;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.role.coord.context.FencedStore;
@@ -111,7 +112,9 @@ final class PersistedBound {
 
   /// Writes until an attempt succeeds. Must only be called if there are waiters.
   private void write() {
-    scheduler.retry(this::tryWrite, this::onWriteFailed).thenAccept(this::onWritten);
+    Futures.detach(
+        "extending an allocation bound",
+        scheduler.retry(this::tryWrite, this::onWriteFailed).thenAccept(this::onWritten));
   }
 
   /// Persists and returns a bound that satisfies all current waiters, plus headroom.

@@ -2,6 +2,7 @@ package io.elanus.role.coord.tso;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
@@ -313,15 +314,14 @@ public final class Tso implements TsoService, AutoCloseable {
   private void extendWindowIfEndsBy(long timeMs) {
     if (timeline.at(timeMs).value() > timestampBound.bound()
         && extendingWindow.compareAndSet(false, true)) {
-      timestampBound
-          .extend(timestampBound.bound() + 1)
-          .whenComplete((_, _) -> extendingWindow.set(false));
+      Futures.onComplete(
+          timestampBound.extend(timestampBound.bound() + 1), (_, _) -> extendingWindow.set(false));
     }
   }
 
   private void extendIdRange() {
     if (extendingIds.compareAndSet(false, true)) {
-      idBound.extend(idBound.bound() + 1).whenComplete((_, _) -> extendingIds.set(false));
+      Futures.onComplete(idBound.extend(idBound.bound() + 1), (_, _) -> extendingIds.set(false));
     }
   }
 

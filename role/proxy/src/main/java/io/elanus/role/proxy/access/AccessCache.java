@@ -43,17 +43,17 @@ final class AccessCache {
     // The load is shared, so it must not inherit one caller's deadline.
     CallContext loadContext =
         new CallContext(Deadline.after(clock, LOAD_TIMEOUT), context.requestId());
-    load(loadContext)
-        .whenCompleteAsync(
-            (snapshot, failure) -> {
-              if (failure == null) {
-                pending.complete(snapshot);
-              } else {
-                current.compareAndSet(pending, null);
-                pending.completeExceptionally(failure);
-              }
-            },
-            LoopThread::offload);
+    Futures.onComplete(
+        load(loadContext),
+        (snapshot, failure) -> {
+          if (failure == null) {
+            pending.complete(snapshot);
+          } else {
+            current.compareAndSet(pending, null);
+            pending.completeExceptionally(failure);
+          }
+        },
+        LoopThread::offload);
     return pending;
   }
 

@@ -105,7 +105,8 @@ public final class CollectionCache {
     CompletableFuture<CatalogService.CollectionView> response =
         Futures.call(() -> catalog.collection(loadContext, key));
     // An entry builds analyzers, and the requests that wait for it may be large.
-    response.whenCompleteAsync(
+    Futures.onComplete(
+        response,
         (view, failure) -> {
           if (failure != null) {
             finishLoad(key, pending, /* found= */ null);

@@ -72,17 +72,17 @@ public final class RouteCache {
     }
     // The load is shared, so it must not inherit one caller's deadline.
     CallContext loadContext = context.detached(Deadline.after(clock, LOAD_TIMEOUT));
-    load(loadContext, id)
-        .whenCompleteAsync(
-            (route, failure) -> {
-              if (failure != null) {
-                routes.remove(id, pending);
-                pending.completeExceptionally(failure);
-              } else {
-                pending.complete(route);
-              }
-            },
-            LoopThread::offload);
+    Futures.onComplete(
+        load(loadContext, id),
+        (route, failure) -> {
+          if (failure != null) {
+            routes.remove(id, pending);
+            pending.completeExceptionally(failure);
+          } else {
+            pending.complete(route);
+          }
+        },
+        LoopThread::offload);
     return pending;
   }
 
@@ -126,8 +126,9 @@ public final class RouteCache {
       return;
     }
     onStale.run();
-    load(context.detached(Deadline.after(clock, LOAD_TIMEOUT)), id)
-        .whenComplete((route, failure) -> {
+    Futures.onComplete(
+        load(context.detached(Deadline.after(clock, LOAD_TIMEOUT)), id),
+        (route, failure) -> {
           if (failure == null) {
             routes.replace(
                 id, cached, CompletableFuture.completedFuture(route.succeeding(suspect)));
@@ -155,7 +156,7 @@ public final class RouteCache {
   public void onRefreshed(CollectionId id, Runnable action) {
     CompletableFuture<Void> refreshed = refreshing.get(id);
     if (refreshed != null) {
-      refreshed.thenRun(action);
+      Futures.onSuccess(refreshed, _ -> action.run());
     }
   }
 

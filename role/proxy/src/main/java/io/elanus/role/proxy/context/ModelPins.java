@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.context;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.loop.Futures;
@@ -48,16 +49,19 @@ public final class ModelPins {
   /// has the digests even of unused ones. After a failure, their first use makes up for it.
   public void adoptAll() {
     CallContext context = CallContext.background("model adoption");
-    models
-        .installer()
-        .hasLocalFiles()
-        .thenCompose(hasFiles ->
-            hasFiles
-                ? retry.onError(context, DbException::isRetriable, () -> adoptAll(context))
-                : Futures.done());
+    Futures.detach(
+        "pinning the models",
+        models
+            .installer()
+            .hasLocalFiles()
+            .thenCompose(hasFiles ->
+                hasFiles
+                    ? retry.onError(context, DbException::isRetriable, () -> adoptAll(context))
+                    : Futures.done()));
   }
 
   /// Pins the unpinned functions of `collection` whose models are installed. Never fails.
+  @CanIgnoreReturnValue
   public CompletableFuture<Void> adopt(CollectionMeta collection) {
     List<FunctionSchema> functions = collection.schema().functions();
     if (functions.isEmpty()

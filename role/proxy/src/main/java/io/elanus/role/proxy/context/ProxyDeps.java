@@ -157,6 +157,7 @@ public record ProxyDeps(
     return LoopThread.isCurrent() ? runOnPool(context, lane, work) : work.get();
   }
 
+  @SuppressWarnings("FutureReturnValueIgnored") // The nested future is flattened.
   private <T> CompletableFuture<T> runOnPool(
       CallContext context, Object lane, Supplier<CompletableFuture<T>> work) {
     return CompletableFuture.supplyAsync(

@@ -69,7 +69,7 @@ public final class TimestampBatcher {
   public CompletableFuture<Optional<HybridTs>> tryNext(CallContext context) {
     if (stalled) {
       if (isIdle()) {
-        next(context);
+        next(context).exceptionally(_ -> null); // After a failure, it is still stalled.
       }
       return CompletableFuture.completedFuture(Optional.empty());
     }
@@ -84,7 +84,7 @@ public final class TimestampBatcher {
                 stalled = true;
                 result.complete(Optional.empty());
               });
-      result.thenRun(timer::cancel);
+      Futures.onSuccess(result, _ -> timer.cancel());
     }
     return result;
   }
@@ -104,13 +104,15 @@ public final class TimestampBatcher {
       }
       CompletableFuture<TsoService.TimestampRange> allocation = allocate(batch);
       if (!allocation.isDone()) {
-        allocation.whenComplete((range, failure) -> {
-          distribute(batch, range, failure);
-          drain();
-        });
+        Futures.onComplete(
+            allocation,
+            (range, failure) -> {
+              distribute(batch, range, failure);
+              drain();
+            });
         return;
       }
-      allocation.whenComplete((range, failure) -> distribute(batch, range, failure));
+      Futures.onComplete(allocation, (range, failure) -> distribute(batch, range, failure));
     }
   }
 

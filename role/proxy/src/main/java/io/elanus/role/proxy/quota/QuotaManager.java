@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.quota;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -151,6 +152,7 @@ public final class QuotaManager implements AutoCloseable {
 
   /// Reloads the usage snapshot and evicts idle token buckets. On failure, the previous snapshot
   /// stays in effect.
+  @CanIgnoreReturnValue
   public CompletableFuture<Void> refreshUsage() {
     CallContext context =
         new CallContext(Deadline.after(threads.clock(), REFRESH_TIMEOUT), "quotas");

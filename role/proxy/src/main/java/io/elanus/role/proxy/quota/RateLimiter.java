@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.quota;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -220,6 +221,7 @@ final class RateLimiter {
   }
 
   /// Asks the coordinator and records whether it responded. The result is empty if it did not.
+  @CanIgnoreReturnValue
   private CompletableFuture<List<Grant>> call(List<Demand> demands) {
     CallContext context = new CallContext(Deadline.after(clock, CALL_TIMEOUT), "quotas");
     CompletableFuture<Grants> response =

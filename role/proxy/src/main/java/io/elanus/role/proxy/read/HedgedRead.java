@@ -5,6 +5,7 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.ErrorType;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Timers;
 import io.elanus.role.proxy.cache.ReplicaSelector;
 import io.elanus.role.proxy.context.RequestRetrier;
@@ -71,7 +72,7 @@ final class HedgedRead {
   /// would retry that, and a replica without nodes would then hide the error of another.
   CompletableFuture<ReadResponse> start() {
     Cancellation.Registration registration = context.cancellation().onCancel(calls::cancel);
-    result.whenComplete((_, _) -> registration.close());
+    Futures.onComplete(result, (_, _) -> registration.close());
     send(acquire());
     return result;
   }
@@ -99,15 +100,17 @@ final class HedgedRead {
         sender.send(context.withCancellation(calls), request.withReplica(replica));
     if (!call.isDone()) {
       Timers.Cancellable hedge = retrier.schedule(hedgeDelay(), () -> send(acquire()));
-      call.whenComplete((_, _) -> hedge.cancel());
+      Futures.onComplete(call, (_, _) -> hedge.cancel());
     }
-    call.whenComplete((response, failure) -> {
-      if (failure == null) {
-        onResponse(replica, response);
-      } else {
-        onFailure(replica, failure);
-      }
-    });
+    Futures.onComplete(
+        call,
+        (response, failure) -> {
+          if (failure == null) {
+            onResponse(replica, response);
+          } else {
+            onFailure(replica, failure);
+          }
+        });
   }
 
   /// Leaves the next replica at least half of the remaining time.

@@ -64,8 +64,9 @@ public final class RunningRequests implements RequestService {
     context.caller().account().meterWith(cpu);
     requests.put(cpu.id(), new Entry(context, summary, threads.clock().nanoTime(), cpu));
     CompletableFuture<T> result = new CompletableFuture<>();
-    Futures.call(work)
-        .whenComplete((value, failure) -> {
+    Futures.onComplete(
+        Futures.call(work),
+        (value, failure) -> {
           requests.remove(cpu.id());
           DbException reason = cancellation.reason();
           boolean isCancelled =

@@ -184,10 +184,13 @@ public final class WalWriter {
     void unlockKeys(VChannel channel) {
       CallContext detached =
           new CallContext(Deadline.after(retry.clock(), UNLOCK_TIMEOUT), context.requestId());
-      Objects.requireNonNull(headers.get(channel))
-          .thenAccept(writeHeader ->
-              streaming.unlockKeys(
-                  detached, new StreamingService.UnlockKeys(channel, writeHeader)));
+      Futures.onSuccess(
+          Objects.requireNonNull(headers.get(channel)),
+          writeHeader ->
+              Futures.detach(
+                  "unlocking keys",
+                  streaming.unlockKeys(
+                      detached, new StreamingService.UnlockKeys(channel, writeHeader))));
     }
 
     /// Returns whether some VChannel has acknowledged its part, in which case the write must be
@@ -313,7 +316,7 @@ public final class WalWriter {
     /// Marks the write as settled on all its channels.
     private void end() {
       headers.forEach((channel, writeHeader) ->
-          writeHeader.thenAccept(header -> writeIds.end(channel.pchannel(), header)));
+          Futures.onSuccess(writeHeader, header -> writeIds.end(channel.pchannel(), header)));
     }
   }
 

@@ -248,6 +248,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
         || version < fences.getOrDefault(new Key(key.vchannel, ALL_REPLICAS), 0L);
   }
 
+  @SuppressWarnings("FutureReturnValueIgnored") // It awaits the switch, but not the old reads.
   private CompletableFuture<Done> watch(WatchShard request, WalTail tail) {
     VChannel vchannel = request.recovery().checkpoint().vchannel();
     // A previous coordinator may have failed before it stopped the replicas that were removed.
@@ -353,6 +354,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
     return discoverNodes(request.view()).thenCompose(_ -> updateView(request));
   }
 
+  @SuppressWarnings("FutureReturnValueIgnored") // The nested future is flattened.
   private CompletableFuture<Done> updateView(UpdateView request) {
     ShardDelegator shard = shards.get(new Key(request.vchannel(), request.replica()));
     if (shard == null) {
@@ -404,7 +406,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
             .with("filter", request.filter());
     CompletableFuture<ReadResponse> response = shard.read(context.withSpan(span), request);
     readsInFlight.incrementAndGet();
-    response.whenComplete((_, _) -> readsInFlight.decrementAndGet());
+    Futures.onComplete(response, (_, _) -> readsInFlight.decrementAndGet());
     return span.endAfter(response);
   }
 

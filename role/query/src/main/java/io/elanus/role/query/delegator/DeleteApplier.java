@@ -99,8 +99,9 @@ final class DeleteApplier {
               .forEach((node, segments) ->
                   deletes.forEach(
                       delete -> acks.add(forwarder.send(node, delete.toRequest(segments)))));
-          Futures.allOf(acks)
-              .thenRun(() -> onLoop(() -> replay(chunks, joining, onApplied, onFailure)));
+          Futures.onSuccess(
+              Futures.allOf(acks),
+              _ -> onLoop(() -> replay(chunks, joining, onApplied, onFailure)));
         },
         onFailure);
   }
@@ -115,10 +116,13 @@ final class DeleteApplier {
       Invariant.check(segment.segment().retain(), "segment %s is freed", segment.id());
     }
     CompletableFuture<List<Entry>> applied = new CompletableFuture<>();
-    applied.whenComplete((deletes, failure) -> {
-      segments.forEach(segment -> segment.segment().release());
-      onLoop(failure == null ? () -> onApplied.accept(deletes) : () -> onFailure.accept(failure));
-    });
+    Futures.onComplete(
+        applied,
+        (deletes, failure) -> {
+          segments.forEach(segment -> segment.segment().release());
+          onLoop(
+              failure == null ? () -> onApplied.accept(deletes) : () -> onFailure.accept(failure));
+        });
     attempt(source, segments, applied);
   }
 

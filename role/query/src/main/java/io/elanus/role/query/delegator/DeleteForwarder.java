@@ -1,5 +1,6 @@
 package io.elanus.role.query.delegator;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
@@ -97,6 +98,7 @@ final class DeleteForwarder {
 
   /// Sends deletes and returns their acknowledgement, which the next [#advanceWhenAcked] also waits
   /// for.
+  @CanIgnoreReturnValue
   CompletableFuture<Done> send(NodeId node, ApplyDeletes deletes) {
     CompletableFuture<Done> ack = new CompletableFuture<>();
     attempt(node, deletes, ack, /* isRetry= */ false);
@@ -109,25 +111,27 @@ final class DeleteForwarder {
     CallContext context = new CallContext(Deadline.after(clock, CALL_TIMEOUT), "forward deletes");
     CompletableFuture<Done> call =
         Futures.call(() -> nodes.node(node).applyDeletes(context, deletes));
-    call.whenComplete((_, error) -> {
-      if (error == null) {
-        ack.complete(Done.INSTANCE);
-      } else if (isNodeGone(error)) {
-        skipped.add(node);
-        ack.complete(Done.INSTANCE);
-      } else {
-        loop.post(
-            () -> {
-              if (!isRetry) {
-                failing++;
-                ack.thenRun(() -> loop.post(this::onRecovered, timers));
-              }
-              onFailed(node, error);
-              timers.after(RETRY_DELAY, loop, () -> retry(node, deletes, ack));
-            },
-            timers);
-      }
-    });
+    Futures.onComplete(
+        call,
+        (_, error) -> {
+          if (error == null) {
+            ack.complete(Done.INSTANCE);
+          } else if (isNodeGone(error)) {
+            skipped.add(node);
+            ack.complete(Done.INSTANCE);
+          } else {
+            loop.post(
+                () -> {
+                  if (!isRetry) {
+                    failing++;
+                    Futures.onSuccess(ack, _ -> loop.post(this::onRecovered, timers));
+                  }
+                  onFailed(node, error);
+                  timers.after(RETRY_DELAY, loop, () -> retry(node, deletes, ack));
+                },
+                timers);
+          }
+        });
   }
 
   private void onFailed(NodeId node, Throwable cause) {
@@ -178,7 +182,7 @@ final class DeleteForwarder {
     }
     CompletableFuture<Void> waitFor = acks == null ? CompletableFuture.completedFuture(null) : acks;
     pendingTicks.add(new PendingTick(tick, waitFor));
-    waitFor.thenRun(() -> loop.runOrExecute(this::advanceAckedTicks));
+    Futures.onSuccess(waitFor, _ -> loop.runOrExecute(this::advanceAckedTicks));
   }
 
   private void advanceAckedTicks() {

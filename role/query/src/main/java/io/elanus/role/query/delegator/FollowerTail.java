@@ -1,5 +1,6 @@
 package io.elanus.role.query.delegator;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.Invariant;
@@ -185,24 +186,25 @@ final class FollowerTail implements WalTail, WalTail.Subscription {
     }
     CompletableFuture<Void> done = new CompletableFuture<>();
     replayed = done;
-    replays
-        .acquire(CHUNK_BYTES)
-        .thenAccept(permit -> {
-          done.thenRun(permit::close);
-          post(() -> send(timeouts).whenComplete((_, _) -> done.complete(null)));
+    Futures.onSuccess(
+        replays.acquire(CHUNK_BYTES),
+        permit -> {
+          Futures.onSuccess(done, _ -> permit.close());
+          post(() -> Futures.onComplete(send(timeouts), (_, _) -> done.complete(null)));
         });
   }
 
   /// The timeout grows, so that a large transaction also passes a slow link.
+  @CanIgnoreReturnValue // It never fails.
   private CompletableFuture<?> send(int timeouts) {
     Duration timeout =
         TailService.MAX_FETCH_WAIT.multipliedBy(Math.min(2 + timeouts, MAX_TIMEOUT_FACTOR));
     CallContext context = new CallContext(Deadline.after(clock, timeout), "follow");
     CompletableFuture<Void> handled = new CompletableFuture<>();
     // Not a stage of the future, which would swallow the violation of an invariant.
-    owner
-        .fetch(context, new FetchTail(vchannel, id, position))
-        .whenComplete((batch, failure) ->
+    Futures.onComplete(
+        owner.fetch(context, new FetchTail(vchannel, id, position)),
+        (batch, failure) ->
             post(() -> {
               if (failure == null) {
                 onFetched(batch);
@@ -330,6 +332,7 @@ final class FollowerTail implements WalTail, WalTail.Subscription {
     private HybridTs wanted = HybridTs.ZERO;
     private boolean isCalling;
 
+    @CanIgnoreReturnValue // The poller makes up for a call that fails.
     CompletableFuture<HybridTs> request(HybridTs atLeast) {
       CompletableFuture<HybridTs> result;
       synchronized (this) {
@@ -360,9 +363,9 @@ final class FollowerTail implements WalTail, WalTail.Subscription {
       }
       long askedNanos = clock.nanoTime();
       CallContext context = new CallContext(Deadline.after(clock, WATERMARK_TIMEOUT), "watermark");
-      owner
-          .watermark(context, request)
-          .whenComplete((mark, failure) -> {
+      Futures.onComplete(
+          owner.watermark(context, request),
+          (mark, failure) -> {
             if (failure == null) {
               offer(mark, askedNanos);
               result.complete(mark.tick());

@@ -92,7 +92,7 @@ public final class ParkedShards {
     Parked parked = shards.get(vchannel);
     if (parked != null && parked.plan.version() <= version) {
       shards.remove(vchannel);
-      parked.opened.thenAccept(ShardDelegator::stop);
+      Futures.onSuccess(parked.opened, ShardDelegator::stop);
     }
   }
 
@@ -137,6 +137,8 @@ public final class ParkedShards {
     return Futures.allOf(segments, segment -> node.load(context, segment))
         .thenApply(_ -> start.apply(plan.watch(), deps))
         .thenCompose(shard -> shard.caughtUp().thenApply(_ -> shard))
-        .whenComplete((_, _) -> node.release(context, release));
+        .whenComplete((_, _) ->
+            Futures.detach(
+                "releasing the segments of a parked shard", node.release(context, release)));
   }
 }

@@ -2,6 +2,7 @@ package io.elanus.role.query.delegator;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Timers;
 import io.elanus.wire.service.DelegatorService.ParkShard;
 import io.elanus.wire.service.DelegatorService.WatchShard;
@@ -73,14 +74,14 @@ final class ReleasedShards {
     Opened opened = shards.get(vchannel);
     if (opened != null && opened.shard.equals(shard)) {
       shards.remove(vchannel);
-      shard.thenAccept(ShardDelegator::stop);
+      Futures.onSuccess(shard, ShardDelegator::stop);
     }
   }
 
   synchronized void close() {
     for (Opened opened : shards.values()) {
       opened.expiry.cancel();
-      opened.shard.thenAccept(ShardDelegator::stop);
+      Futures.onSuccess(opened.shard, ShardDelegator::stop);
     }
     shards.clear();
   }

@@ -1,5 +1,6 @@
 package io.elanus.role.query.delegator;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
@@ -475,6 +476,7 @@ final class ShardDelegator implements WalTail.Listener {
   /// Queues a view update. The outer future completes when the view is switched, the inner one when
   /// no read uses an older view. A version that is not newer changes nothing, but still waits for
   /// those reads.
+  @SuppressWarnings("FutureReturnValueIgnored") // The caller receives both futures.
   CompletableFuture<CompletableFuture<Void>> update(UpdateView request) {
     return loop.submit(() -> enqueue(request), this::unavailable);
   }
@@ -686,6 +688,7 @@ final class ShardDelegator implements WalTail.Listener {
     }
   }
 
+  @CanIgnoreReturnValue // It never fails.
   CompletableFuture<Done> stop() {
     CompletableFuture<Done> result = new CompletableFuture<>();
     Runnable stop =

@@ -357,8 +357,9 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     SortedMap<NodeId, List<SegmentId>> route = view().remote().copies();
     pendingParts.set(1 + route.size());
     route.forEach((node, segments) -> {
-      Futures.call(() -> callRemote(node, shard.nodeToRead(node), segments))
-          .whenComplete((done, error) -> onPartComplete(error));
+      Futures.onComplete(
+          Futures.call(() -> callRemote(node, shard.nodeToRead(node), segments)),
+          (done, error) -> onPartComplete(error));
     });
   }
 
@@ -402,9 +403,9 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   }
 
   private void completeWith(CompletableFuture<ReadResponse> response) {
-    execution
-        .finishAfter(segmentPins.validate(response), ReadResponse::heapBytes)
-        .whenComplete(this::complete);
+    Futures.onComplete(
+        execution.finishAfter(segmentPins.validate(response), ReadResponse::heapBytes),
+        this::complete);
   }
 
   /// Unpins the view and completes the result.

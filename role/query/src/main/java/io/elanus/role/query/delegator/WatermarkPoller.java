@@ -74,15 +74,18 @@ final class WatermarkPoller {
             Deadline.after(threads.clock(), FollowerTail.WATERMARK_TIMEOUT), "watermarks");
     FindWatermarks request =
         new FindWatermarks(pchannel, live.stream().map(FollowerTail::vchannel).toList());
-    Futures.call(() -> owners.watermarks(context, request))
-        .thenAccept(response -> {
-          for (int i = 0; i < live.size(); i++) {
-            live.get(i).offer(response.watermarks().get(i), askedNanos);
-          }
-        })
-        .whenComplete((_, _) ->
+    Futures.onComplete(
+        Futures.call(() -> owners.watermarks(context, request)),
+        (response, failure) -> {
+          try {
+            for (int i = 0; failure == null && i < live.size(); i++) {
+              live.get(i).offer(response.watermarks().get(i), askedNanos);
+            }
+          } finally {
             schedule(
                 pchannel,
-                live.stream().anyMatch(FollowerTail::isActive) ? ACTIVE_INTERVAL : IDLE_INTERVAL));
+                live.stream().anyMatch(FollowerTail::isActive) ? ACTIVE_INTERVAL : IDLE_INTERVAL);
+          }
+        });
   }
 }

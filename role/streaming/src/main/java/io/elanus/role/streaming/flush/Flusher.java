@@ -511,8 +511,9 @@ public final class Flusher {
 
   /// Runs `next` once `work` succeeds, and stops the flusher if either fails.
   private void continueAfter(CompletableFuture<?> work, Runnable next) {
-    work.thenRun(next)
-        .whenComplete((_, failure) -> {
+    Futures.onComplete(
+        work.thenRun(next),
+        (_, failure) -> {
           if (failure != null && !stopped) {
             onFailure(failure);
           }

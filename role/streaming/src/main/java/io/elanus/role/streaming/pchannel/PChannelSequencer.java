@@ -1,5 +1,6 @@
 package io.elanus.role.streaming.pchannel;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FaultHandler;
@@ -297,6 +298,7 @@ public final class PChannelSequencer {
   }
 
   /// Rejects further appends because of `reason`. The future completes when none is in flight.
+  @CanIgnoreReturnValue // It never fails.
   public CompletableFuture<Void> close(Throwable reason) {
     runOnLoop(() -> shutDown(reason));
     return drained;
@@ -553,16 +555,18 @@ public final class PChannelSequencer {
   private void send(AppendBatch batch) {
     inFlight.add(batch);
     CompletableFuture<List<MessageId>> appended = log.append(batch.encoded());
-    appended.whenComplete((positions, failure) ->
-        runOnLoop(() -> {
-          if (failure != null) {
-            batch.fail(Futures.unwrap(failure));
-          } else {
-            batch.succeed(positions);
-          }
-          confirmFinished();
-          pump();
-        }));
+    Futures.onComplete(
+        appended,
+        (positions, failure) ->
+            runOnLoop(() -> {
+              if (failure != null) {
+                batch.fail(Futures.unwrap(failure));
+              } else {
+                batch.succeed(positions);
+              }
+              confirmFinished();
+              pump();
+            }));
   }
 
   private void confirmFinished() {

@@ -84,8 +84,9 @@ final class TimestampGrants {
   /// it; such a request carries the term for the oracle to check instead.
   void requestTimestamps(int count, boolean appends, boolean tick) {
     waiting = true;
-    tso.allocTimestamp(contexts.apply("tick"), new AllocTimestamp(count, tick ? owner : null))
-        .whenComplete((range, failure) ->
+    Futures.onComplete(
+        tso.allocTimestamp(contexts.apply("tick"), new AllocTimestamp(count, tick ? owner : null)),
+        (range, failure) ->
             loop.execute(() -> {
               if (failure == null) {
                 grant = new Grant(range, appends, tick);
@@ -97,9 +98,9 @@ final class TimestampGrants {
   /// Adds at least `count` ids to [#segmentIds()] asynchronously.
   void requestSegmentIds(int count) {
     waiting = true;
-    segmentIds
-        .fetch(contexts.apply("segment-ids"), count)
-        .whenComplete((range, failure) ->
+    Futures.onComplete(
+        segmentIds.fetch(contexts.apply("segment-ids"), count),
+        (range, failure) ->
             loop.execute(() -> {
               if (failure == null) {
                 segmentIds.add(range);

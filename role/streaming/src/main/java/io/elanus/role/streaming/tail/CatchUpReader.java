@@ -68,10 +68,9 @@ final class CatchUpReader {
   }
 
   private void scheduleTurn() {
-    tail.memory()
-        .logReads()
-        .acquire(tail.config().readChunkBytes())
-        .thenAccept(permit -> tail.blocking().execute(() -> runTurn(permit)));
+    Futures.onSuccess(
+        tail.memory().logReads().acquire(tail.config().readChunkBytes()),
+        permit -> tail.blocking().execute(() -> runTurn(permit)));
   }
 
   private void runTurn(MemoryGate.Permit permit) {
@@ -89,10 +88,12 @@ final class CatchUpReader {
     } catch (RuntimeException e) {
       consumed = leader.onReadFailed(e);
     }
-    consumed.whenComplete((_, _) -> {
-      permit.close();
-      scheduleTurn();
-    });
+    Futures.onComplete(
+        consumed,
+        (_, _) -> {
+          permit.close();
+          scheduleTurn();
+        });
   }
 
   /// Removes and returns the cursor at whose position the next read starts, or null if none waits.

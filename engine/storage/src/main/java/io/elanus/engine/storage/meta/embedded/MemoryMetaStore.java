@@ -3,6 +3,7 @@ package io.elanus.engine.storage.meta.embedded;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.meta.KeyRange;
@@ -45,7 +46,11 @@ public final class MemoryMetaStore implements MetaStore {
 
   /// Creates an empty store that uses `clock` and `timers` to expire leases.
   public MemoryMetaStore(Clock clock, Timers timers) {
-    this.leases = new LeaseTable(clock, timers, this::revokeLease);
+    this.leases =
+        new LeaseTable(
+            clock,
+            timers,
+            lease -> Futures.detach("revoking an expired lease", revokeLease(lease)));
     this.committer = new TxnCommitter(new MapEntryStore(), leases, watches, /* revision= */ 0);
   }
 

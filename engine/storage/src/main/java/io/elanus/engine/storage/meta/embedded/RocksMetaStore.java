@@ -5,6 +5,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.fs.OsError;
 import io.elanus.base.fs.StoreHealth;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
 import io.elanus.base.time.Deadline;
@@ -79,7 +80,11 @@ public final class RocksMetaStore implements MetaStore {
     this.health = health;
     this.entries = entries;
     this.maxPending = options.maxPendingTxns();
-    this.leases = new LeaseTable(threads.clock(), threads.timers(), this::revokeLease);
+    this.leases =
+        new LeaseTable(
+            threads.clock(),
+            threads.timers(),
+            lease -> Futures.detach("revoking an expired lease", revokeLease(lease)));
     long revision = entries.revision();
     this.watches = new WatchRegistry();
     this.txnCommitter =
