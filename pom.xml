@@ -331,6 +331,14 @@
     <!-- Static analysis of the sources that the build compiles. `.ci/run analysis` applies it to all of them. -->
     <profile>
       <id>analysis</id>
+      <properties>
+        <!--
+          ArrayRecordComponent is off because records carry vectors and encoded bytes, which a list would box or copy.
+          MixedMutabilityReturnType is off because callers do not modify a returned collection, so a method may return
+          List.of() on one path and an ArrayList on another.
+        -->
+        <errorprone.flags>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:ArrayRecordComponent:OFF -Xep:MixedMutabilityReturnType:OFF</errorprone.flags>
+      </properties>
       <build>
         <pluginManagement>
           <plugins>
@@ -355,9 +363,10 @@
                   <arg>-XDcompilePolicy=simple</arg>
                   <arg>--should-stop=ifError=FLOW</arg>
                   <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                  <!-- Callers do not modify a returned collection, so a method may return List.of() on one path and an ArrayList on another. -->
-                  <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:FutureReturnValueIgnored:OFF -Xep:StringConcatToTextBlock:OFF -Xep:ArrayRecordComponent:OFF -Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF -Xep:MixedMutabilityReturnType:OFF</arg>
                 </compilerArgs>
+                <compilerArgument>${errorprone.flags}</compilerArgument>
+                <!-- Tests leave operations pending on purpose, to crash or overtake them, and then assert on their effects. -->
+                <testCompilerArgument>${errorprone.flags} -Xep:FutureReturnValueIgnored:OFF</testCompilerArgument>
               </configuration>
             </plugin>
           </plugins>

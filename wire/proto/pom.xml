@@ -95,6 +95,7 @@
           <proc>none</proc>
           <annotationProcessorPaths combine.self="override"/>
           <compilerArgs combine.self="override"/>
+          <compilerArgument combine.self="override"/>
           <showWarnings>false</showWarnings>
         </configuration>
         <dependencies>
