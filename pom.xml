@@ -333,11 +333,12 @@
       <id>analysis</id>
       <properties>
         <!--
+          StringConcatToTextBlock is off because test data, such as CSV, spells out line endings that a text block would hide.
           ArrayRecordComponent is off because records carry vectors and encoded bytes, which a list would box or copy.
           MixedMutabilityReturnType is off because callers do not modify a returned collection, so a method may return
           List.of() on one path and an ArrayList on another.
         -->
-        <errorprone.flags>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:ArrayRecordComponent:OFF -Xep:MixedMutabilityReturnType:OFF</errorprone.flags>
+        <errorprone.flags>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:StringConcatToTextBlock:OFF -Xep:ArrayRecordComponent:OFF -Xep:MixedMutabilityReturnType:OFF</errorprone.flags>
       </properties>
       <build>
         <pluginManagement>
