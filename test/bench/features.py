@@ -252,7 +252,7 @@ def report_worst_ratios(results: Results, small: int, large: int) -> None:
     for figure in "ms", "cpu_ms":
         net = {(name, interface, rows): figures[figure] - floor for (name, interface, rows), figures in results.items()
                if figures[figure] > 2 * (floor := results[EMPTY, interface, rows][figure])}
-        pairs = {"interfaces": [(key, (key[0], other, large)) for key in net if key[2] == large for other in INTERFACES],
+        pairs = {"interfaces": [(key, (key[0], other, large)) for key in net if key[2] == large for other in INTERFACES if other != key[1]],
                  "sizes": [(key, (*key[:2], small)) for key in net if key[2] == large]}
         for between, candidates in pairs.items():
             ratios = sorted(((net[one] / net[other], one, other) for one, other in candidates if other in net), reverse=True)

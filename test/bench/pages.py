@@ -242,20 +242,30 @@ def headlines() -> list[tuple[str, str, list[Row]]]:
     return [(title, section, rows()) for workload, (title, section, rows) in HEADLINES.items() if workload in RESULTS]
 
 
-def headline_table() -> str:
-    """Has the first two figures of each workload, and the chart has all."""
-    return table(["Workload", "Measurement", "Peers", "Elanus / peers"], (
-        ["" if index else f"[{title}]({section})", row.title, " / ".join(list(row.values)[1:]), " / ".join(row.cells())]
-        for title, section, rows in headlines() for index, row in enumerate(rows[:2])), 3)
+def growth() -> list[Row]:
+    """Returns Elanus's figures by the size of the growing collection."""
+    sizes = measurements("growing", "elanus", compacted=False)
+    return [Row("Search", key, {f"{each['rows']:,}": each[key] for each in sizes}) for key in ("cpu_ms", "p99_ms", "recall")]
+
+
+def headline_figures() -> str:
+    """Has the first two figures of each comparison, and the chart has all."""
+    rows = growth()
+    cpu, p99, recall = (" to ".join(number(pick(row.values.values()), row.key) for pick in (min, max)) for row in rows)
+    comparisons = [["" if index else f"[{title}]({section})", row.title, " / ".join(list(row.values)[1:]), " / ".join(row.cells())]
+                   for title, section, compared in headlines() for index, row in enumerate(compared[:2])]
+    return (f"While a collection [grows](docs/benchmarks/search.md#a-growing-collection) to {list(rows[0].values)[-1]} vectors, a search"
+            f" takes {cpu} ms of CPU, with a p99 of {p99} ms and a recall of {recall}."
+            + ("\n\n" + table(["Workload", "Measurement", "Peers", "Elanus / peers"], comparisons, 3) if comparisons else ""))
 
 
 def summary() -> str:
     def titles(rows: list[Row], is_ahead: bool) -> str:
         return "; ".join(re.sub(r" \(\w+\)", "", row.title) for row in rows if ("Elanus" in row.winners()) == is_ahead)
 
-    return table(["Workload", "Peers", "Elanus is best in", "A peer is better in"], (
-        [f"[{title}]({Path(section).name})", ", ".join(list(rows[0].values)[1:]), titles(rows, True), titles(rows, False)]
-        for title, section, rows in headlines()), 4)
+    verdicts = [[f"[{title}]({Path(section).name})", ", ".join(list(rows[0].values)[1:]), titles(rows, True), titles(rows, False)]
+                for title, section, rows in headlines()]
+    return table(["Workload", "Peers", "Elanus is best in", "A peer is better in"], verdicts, 4) if verdicts else ""
 
 
 def conditions() -> str:
@@ -267,7 +277,7 @@ def conditions() -> str:
 
 # The workload that each block needs, and its text.
 BLOCKS: dict[str, tuple[str | None, Callable[[], str]]] = {
-    "conditions": (None, conditions), "summary": (None, summary), "headlines": (None, headline_table),
+    "conditions": (None, conditions), "summary": (None, summary), "headlines": (None, headline_figures),
     "milvus-recall": ("milvus", milvus_recall), "beyond-memory": ("beyond-memory", beyond_memory),
     **{make.__name__: (make.__name__, make)
        for make in (growing, warm, traffic, features, keywords, application, cluster, duckdb, milvus, vectordbbench)}}
@@ -290,22 +300,26 @@ def draw_panel(x: int, y: int, row: Row) -> Iterator[str]:
     yield text(x, y, row.title, size=14)
     yield text(x, y + 18, f"{'higher' if row.key in HIGHER_IS_BETTER else 'lower'} is better", size=12, color=MUTED)
     for index, (system, value) in enumerate(row.values.items()):
-        top, width = y + 30 + index * BAR_PITCH, max(1, round(MAX_BAR_WIDTH * value / max(row.values.values())))
+        top, width = y + 30 + index * BAR_PITCH, max(1, round(MAX_BAR_WIDTH * value / (max(row.values.values()) or 1)))
+        is_comparison = "Elanus" in row.values
+        color = PEER_BAR if is_comparison and index else OWN_BAR
         yield text(x, top + 15, system, size=12)
-        yield f'<rect x="{x + LABEL_WIDTH}" y="{top}" width="{width}" height="{BAR_HEIGHT}" fill="{PEER_BAR if index else OWN_BAR}"/>'
-        yield text(x + LABEL_WIDTH + width + 6, top + 15, number(value, row.key), weight="bold" if system in row.winners() else "normal")
+        yield f'<rect x="{x + LABEL_WIDTH}" y="{top}" width="{width}" height="{BAR_HEIGHT}" fill="{color}"/>'
+        yield text(x + LABEL_WIDTH + width + 6, top + 15, number(value, row.key),
+                   weight="bold" if is_comparison and system in row.winners() else "normal")
 
 
 def draw_chart() -> str:
-    elements, height, width = [], 0, 2 * MARGIN + PANEL_WIDTH * max((len(rows) for *_, rows in headlines()), default=0)
-    for title, _, rows in headlines():
+    groups = {"A growing collection, by its rows": growth()} | {title: rows for title, _, rows in headlines()}
+    elements, height, width = [], 0, 2 * MARGIN + PANEL_WIDTH * max(map(len, groups.values()))
+    for title, rows in groups.items():
         elements += [f'<path d="M0 {height}H{width}" stroke="{BORDER}"/>'] if height else []
         elements.append(text(MARGIN, height + 32, title, size=15, weight="bold"))
         elements += [each for column, row in enumerate(rows) for each in draw_panel(MARGIN + column * PANEL_WIDTH, height + 62, row)]
         height += GROUP_PADDING + BAR_PITCH * len(rows[0].values)
     return "\n".join([
         f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" viewBox="0 0 {width} {height}"'
-        ' font-family="Helvetica, Arial, DejaVu Sans, sans-serif" role="img">', "<title>Elanus compared with other systems</title>",
+        ' font-family="Helvetica, Arial, DejaVu Sans, sans-serif" role="img">', "<title>Benchmarks of Elanus</title>",
         # An opaque background keeps the chart readable on both light and dark pages.
         f'<rect x="0.5" y="0.5" width="{width - 1}" height="{height - 1}" rx="8" fill="#f6f8fa" stroke="{BORDER}"/>',
         *elements, "</svg>\n"])
