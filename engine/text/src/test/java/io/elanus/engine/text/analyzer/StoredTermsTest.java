@@ -33,7 +33,8 @@ class StoredTermsTest {
                 characters(0x20000, 0x2A6DF))
             .flatMap(block -> block);
 
-    assertChecksum(terms("{\"tokenizer\":\"whitespace\",\"filter\":[\"pinyin\"]}", han), "0dde56d8");
+    assertChecksum(
+        terms("{\"tokenizer\":\"whitespace\",\"filter\":[\"pinyin\"]}", han), "0dde56d8");
   }
 
   @Test
