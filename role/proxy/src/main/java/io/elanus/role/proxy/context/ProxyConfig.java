@@ -127,7 +127,7 @@ public record ProxyConfig(
               min = "0",
               defaultValue = "1",
               unit = "s",
-              doc = "Latency above which a search or query is logged and counted as slow.")
+              doc = "Latency above which a read or write is logged and counted as slow.")
           Duration slowQuery,
       @Key(
               value = "proxy.requestTimeout",
