@@ -2,8 +2,8 @@
 /// prints its measurements next to their targets and uses real fsyncs in a temporary directory
 /// under the working directory.
 ///
-/// The entry points are [WalBench], [TsoBench], [BroadcastBench], [TombstoneBench], [TailBench]
-/// and [ConsistencyBench].
+/// The entry points are [WalBench], [TsoBench], [BroadcastBench], [TombstoneBench], [TailBench] and
+/// [ConsistencyBench].
 @NullMarked
 package io.elanus.bench.streaming;
 
