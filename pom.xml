@@ -398,6 +398,8 @@
                         <!-- Transitive dependencies of the Kafka broker that tests start. -->
                         <include>com.fasterxml.jackson.core:jackson-databind:*:*:test</include>
                         <include>commons-logging:commons-logging:*:*:test</include>
+                        <!-- Spring 7 needs it, and the application provides both. -->
+                        <include>commons-logging:commons-logging:*:*:provided</include>
                       </includes>
                       <searchTransitive>true</searchTransitive>
                     </bannedDependencies>
