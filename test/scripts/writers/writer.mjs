@@ -1,7 +1,7 @@
 // The Node.js client of lost_responses.py. This SDK does not send request ids.
 import { readFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
-import { MilvusClient } from '@zilliz/milvus2-sdk-node';
+import { MilvusClient } from 'milvus-sdk-2';
 
 const client = new MilvusClient({ address: process.argv[2], logLevel: 'error' });
 await client.connectPromise;
