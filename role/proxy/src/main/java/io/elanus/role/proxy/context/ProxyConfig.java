@@ -177,7 +177,7 @@ public record ProxyConfig(
               value = "elanus.recall.initialEffort",
               min = "0.015625",
               max = "64",
-              defaultValue = "1",
+              defaultValue = "2",
               doc = Key.INTERNAL)
           double initialEffort) {
     public Recall {

@@ -19,11 +19,18 @@ import java.util.stream.Stream;
 /// that too often miss the best row. Lowers it once samples have met the target with less, so live
 /// searches never try out an effort that is too low.
 ///
+/// For the same reason, searches begin at [#START_EFFORT]. An effort of 1 meets the target for
+/// queries that are like the rows, but keywords among passages miss twice as many hits, and nothing
+/// that a single search sees tells the two apart.
+///
 /// Each [Group] has its own effort, which only its own measurements change, so odd queries cost
 /// only their user.
 ///
 /// Thread-safe.
 final class EffortController {
+  /// The default of `elanus.recall.initialEffort`.
+  static final double START_EFFORT = 2;
+
   /// The effort at which the shards scan everything.
   private static final double MAX_EFFORT = 64;
 
@@ -101,22 +108,15 @@ final class EffortController {
       new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
   private final Shares groupsByUser = new Shares();
   private final double initialEffort;
-  private volatile boolean isNeutral;
 
   EffortController(double initialEffort, Clock clock) {
     this.initialEffort = initialEffort;
-    this.isNeutral = initialEffort == 1;
     this.clock = clock;
   }
 
   /// Returns the effort to which a raised `effort` is lowered next.
   static double lower(double effort) {
     return Math.max(1, effort / 2);
-  }
-
-  /// Returns whether all efforts have always been 1. Takes no lock.
-  boolean isNeutral() {
-    return isNeutral;
   }
 
   synchronized double effortOf(Group group) {
@@ -131,11 +131,17 @@ final class EffortController {
   /// Leaves out what is borrowed. Otherwise two kinds would keep each other's effort high for good.
   private double ownEffortOf(Group group) {
     GroupState state = states.get(group);
-    return Math.max(state == null ? initialEffort : state.proven, minEffortOf(group));
+    return Math.max(state == null ? initialEffortOf(group) : state.proven, minEffortOf(group));
+  }
+
+  /// A kind that follows measured plain searches needs no precaution of its own.
+  private double initialEffortOf(Group group) {
+    return minEffortOf(group) > 0 ? Math.min(1, initialEffort) : initialEffort;
   }
 
   private double minEffortOf(Group group) {
-    return group.kind == Kind.NEAREST ? 0 : ownEffortOf(group.withKind(Kind.NEAREST));
+    GroupState plain = group.kind == Kind.NEAREST ? null : states.get(group.withKind(Kind.NEAREST));
+    return plain == null ? 0 : plain.proven;
   }
 
   /// Notes that `group` is active, and returns how much it needs further measurements.
@@ -164,17 +170,13 @@ final class EffortController {
       measurement.lowerOutcomes.forEach(state.lowered::add);
     }
     state.adjust();
-    if (state.effort == own) {
-      return false;
-    }
-    isNeutral = false;
-    return true;
+    return state.effort != own;
   }
 
   private GroupState stateOf(Group group) {
     GroupState state = states.get(group);
     if (state == null) {
-      state = new GroupState(group, initialEffort, clock.nanoTime());
+      state = new GroupState(group, initialEffortOf(group), clock.nanoTime());
       states.put(group, state);
       groupsByUser.add(group.user, 1);
       if (states.size() > MAX_GROUPS) {
@@ -212,6 +214,10 @@ final class EffortController {
     /// The number of measured queries that raising needs.
     private static final int MIN_QUERIES = 16;
 
+    /// The number of measured queries that leaving the [#START_EFFORT] for a lower one needs. It is
+    /// only a precaution, so this takes less evidence than undoing a raise.
+    private static final int STARTING_QUERIES = 128;
+
     /// The number of measured queries among which rare misses show.
     private static final int AMPLE_QUERIES = 256;
 
@@ -245,6 +251,7 @@ final class EffortController {
     /// The effort of the measured queries, which is higher if it is that of [Kind#NEAREST].
     double effort;
 
+    boolean hasStepped;
     long searchedNanos;
     MissStatistics current;
 
@@ -262,6 +269,7 @@ final class EffortController {
     }
 
     private void step(double newEffort) {
+      hasStepped = true;
       proven = newEffort;
       restart(newEffort);
     }
@@ -289,8 +297,22 @@ final class EffortController {
       return isInDoubt() ? ifInDoubt : Urgency.NONE;
     }
 
+    private boolean isStarting() {
+      return !hasStepped && effort == START_EFFORT;
+    }
+
     private boolean isRaised() {
-      return effort > 1;
+      return effort > 1 && !isStarting();
+    }
+
+    private boolean provesLowerEffort() {
+      boolean findsBest =
+          isStarting()
+              ? lowered.losesBestEvidence() < WEAK_EVIDENCE
+              : lowered.findsBestEvidence() >= MissStatistics.CONCLUSIVE;
+      return lowered.queries() >= (isStarting() ? STARTING_QUERIES : AMPLE_QUERIES)
+          && lowered.rate(2) < group.allowed()
+          && findsBest;
     }
 
     private boolean suggestsLowering() {
@@ -333,10 +355,11 @@ final class EffortController {
       }
       if (factor > 1 && effort < MAX_EFFORT) {
         step(Math.clamp(effort * Math.min(factor, MAX_STEP), 1, MAX_EFFORT));
-      } else if (lowered.queries() >= AMPLE_QUERIES
-          && lowered.rate(2) < allowed
-          && lowered.findsBestEvidence() >= MissStatistics.CONCLUSIVE) {
+      } else if (provesLowerEffort()) {
+        MissStatistics known = isStarting() ? lowered : null;
         step(lower(effort));
+        // Otherwise, each start would be followed by a second period of urgent sampling.
+        current = known != null ? known : current;
       }
     }
   }

@@ -209,7 +209,7 @@ public final class RecallSampler {
       return plan;
     }
     Caller caller = context.caller();
-    double current = efforts.isNeutral() ? 1 : efforts.effortOf(Group.of(caller, collection, plan));
+    double current = efforts.effortOf(Group.of(caller, collection, plan));
     return plan.withEffort(
         pages.effortOf(caller.user(), collection.id(), plan, current, clock.nanoTime()));
   }
@@ -227,7 +227,8 @@ public final class RecallSampler {
       long now = clock.nanoTime();
       Tracked tracked = collections.get(collection.id());
       // A raised effort can make a search exact, and must still be lowered some day.
-      if (tracked == null && (result.stats().work().scannedCandidates() > 0 || plan.effort() > 1)) {
+      boolean isRaised = plan.effort() > EffortController.START_EFFORT;
+      if (tracked == null && (result.stats().work().scannedCandidates() > 0 || isRaised)) {
         tracked = track(collection, now);
       }
       if (tracked == null) {

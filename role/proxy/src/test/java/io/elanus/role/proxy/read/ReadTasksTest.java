@@ -149,7 +149,7 @@ class ReadTasksTest {
             Map.entry("ef", "64"),
             Map.entry("elanus.search.recall", "0.97"),
             Map.entry("radius", "\"3\""));
-    assertThat(read.target().options()).isEqualTo(InternalOptions.DEFAULT);
+    assertThat(read.target().options()).isEqualTo(InternalOptions.DEFAULT.withEffort(2));
     assertThat(read.outputs()).containsExactly(FakeCluster.NUMBER_ID);
     assertThat(read.guarantee().readTs()).isEqualTo(new HybridTs(FakeCluster.FIRST_TS));
   }

@@ -13,6 +13,7 @@ import io.elanus.testkit.ManualClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.function.DoubleFunction;
 import java.util.function.DoubleUnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -26,7 +27,7 @@ class EffortControllerTest {
   private static final int SAMPLE_QUERIES = 25;
 
   private final Random random = new Random(1);
-  private final EffortController controller = new EffortController(1, new ManualClock());
+  private EffortController controller = new EffortController(1, new ManualClock());
 
   private static Group group(String user, double target) {
     return new Group(
@@ -69,6 +70,56 @@ class EffortControllerTest {
 
     assertThat(later.stream().filter(effort -> loss.applyAsDouble(effort) > 0.03).count())
         .isLessThan(later.size() / 200);
+  }
+
+  /// Measures `queries` queries, of which `share` miss two hits at an effort of 1.
+  private void measureMisses(Group group, int queries, double share) {
+    DoubleFunction<List<Outcome>> sample =
+        effort ->
+            Stream.generate(() -> random.nextDouble() < share / effort ? 0.8f : 1)
+                .limit(SAMPLE_QUERIES)
+                .map(recall -> new Outcome(recall, /* missesBest= */ false))
+                .toList();
+    for (int i = 0; i < queries; i += SAMPLE_QUERIES) {
+      double effort = controller.effortOf(group);
+      List<Outcome> lower = effort > 1 ? sample.apply(EffortController.lower(effort)) : List.of();
+      controller.record(group, new Measurement(effort, sample.apply(effort), lower));
+    }
+  }
+
+  /// The recall at an effort of 1 is 0.985, as for queries like the rows, or 0.964, as for
+  /// keywords.
+  @ParameterizedTest
+  @CsvSource({"0.075, 90, 100", "0.18, 0, 2"})
+  void leavesTheStartingEffortOnlyIfHalfOfItMeetsTheTarget(double share, int min, int max) {
+    controller = new EffortController(EffortController.START_EFFORT, new ManualClock());
+    int lowered = 0;
+    for (int trial = 0; trial < TRIALS; trial++) {
+      Group group = group("user" + trial, 0.97);
+
+      measureMisses(group, 100, share);
+      assertThat(controller.effortOf(group)).isGreaterThanOrEqualTo(2);
+      measureMisses(group, 150, share);
+
+      lowered += controller.effortOf(group) == 1 ? 1 : 0;
+    }
+
+    assertThat(lowered).isBetween(min, max);
+  }
+
+  @Test
+  void otherKindsLeaveTheStartingEffortWithPlainSearchesOrWithoutAny() {
+    controller = new EffortController(EffortController.START_EFFORT, new ManualClock());
+    Group plain = group("a", 0.97);
+    Group onlyRanges = group("b", 0.97).withKind(Kind.RANGE);
+
+    measureMisses(plain, 150, /* share= */ 0);
+    measureMisses(plain.withKind(Kind.LATER_PAGE), SAMPLE_QUERIES, /* share= */ 0);
+    measureMisses(onlyRanges, 150, /* share= */ 0);
+
+    assertThat(Kind.values()).allMatch(kind -> controller.effortOf(plain.withKind(kind)) == 1);
+    assertThat(controller.effortOf(onlyRanges)).isEqualTo(1);
+    assertThat(controller.effortOf(onlyRanges.withKind(Kind.NEAREST))).isEqualTo(2);
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.elanus.role.proxy.search;
 
 import static io.elanus.base.schema.PropertyKeys.SEARCH_RECALL;
+import static io.elanus.role.proxy.search.EffortController.START_EFFORT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -363,7 +364,7 @@ class SearchEffortTest {
   @Test
   void settlesEvenIfTheRecallDropsAbruptlyBelowSomeEffort() {
     gain = effort -> effort >= 3 ? 1000 : 1;
-    List<Double> efforts = new ArrayList<>(List.of(1.0));
+    List<Double> efforts = new ArrayList<>(List.of(START_EFFORT));
 
     run(
         120,
@@ -420,13 +421,13 @@ class SearchEffortTest {
           for (int flood = 0; flood < 20; flood++) {
             search("odd" + flood % 4, HOPELESS);
           }
-          assertThat(search("a", EASY)).isEqualTo(1);
+          assertThat(search("a", EASY)).isLessThanOrEqualTo(START_EFFORT);
           search("b", 10);
         });
 
     assertThat(search("odd0", HOPELESS)).isEqualTo(64);
     assertThat(search("b", 10)).isBetween(8.0, 40.0);
-    assertThat(search("new", EASY)).isEqualTo(1);
+    assertThat(search("new", EASY)).isEqualTo(START_EFFORT);
   }
 
   @Test
@@ -437,7 +438,7 @@ class SearchEffortTest {
           send("a", request(HOPELESS, "id > 0"));
           search("a", HOPELESS, SEARCH_RECALL, "0.99");
           assertThat(search("a", HOPELESS, SEARCH_RECALL, "0")).isEqualTo(1);
-          assertThat(search("a", EASY)).isEqualTo(1);
+          assertThat(search("a", EASY)).isLessThanOrEqualTo(START_EFFORT);
         });
 
     assertThat(send("a", request(HOPELESS, "id > 1")).options().effort()).isEqualTo(64);
@@ -476,12 +477,12 @@ class SearchEffortTest {
 
   @Test
   void laterPagesKeepTheEffortOfTheirFirstPage() {
-    assertThat(search("a", EASY)).isEqualTo(1);
+    assertThat(search("a", EASY)).isEqualTo(START_EFFORT);
 
     run(2, _ -> search("a", HOPELESS));
 
     assertThat(search("a", HOPELESS)).isEqualTo(64);
-    assertThat(search("a", EASY, "offset", "10")).isEqualTo(1);
+    assertThat(search("a", EASY, "offset", "10")).isEqualTo(START_EFFORT);
     assertThat(search("a", HARD, "offset", "10")).isEqualTo(64);
     assertThat(search("a", EASY)).isEqualTo(64);
     assertThat(search("a", EASY, "offset", "10")).isEqualTo(64);
