@@ -37,6 +37,9 @@ final class RowWriter {
   private static final int BATCH_ROWS = 10_000;
   private static final int MAX_REPORTED_ROWS = 10;
 
+  /// A check sends no request, and the garbage collector copies little of a small batch.
+  private static final int CHECKED_BATCH_ROWS = 1000;
+
   /// Small enough for the progress bar to move while a model embeds the rows.
   private static final int EMBEDDED_BATCH_ROWS = 128;
 
@@ -114,9 +117,9 @@ final class RowWriter {
     long count =
         pass(
             "checking",
-            BATCH_ROWS,
+            CHECKED_BATCH_ROWS,
             (rows, columns) -> {
-              converter.validate(rows);
+              converter.validate(rows, columns);
               columns.forEach(column -> countLongTexts(column, longTexts));
               if (isExisting) {
                 columns.forEach(column -> rejectGenerated(rows.getFirst(), column.name()));

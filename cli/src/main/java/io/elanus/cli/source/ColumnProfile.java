@@ -292,11 +292,14 @@ final class ColumnProfile {
   /// Returns false if a `float` would change the whole part of a number in `list`, not just round
   /// its fraction.
   static boolean fitsFloats(JsonNode list) {
-    return list.valueStream()
-        .filter(each -> each.isNumber() && Math.abs(each.numberValue().doubleValue()) > 0x1p24)
-        .allMatch(each ->
-            each.numberValue().floatValue() == each.numberValue().doubleValue()
-                && fitsDouble(each));
+    for (JsonNode each : list) {
+      double value = each.isNumber() ? each.numberValue().doubleValue() : 0;
+      if (Math.abs(value) > 0x1p24
+          && (each.numberValue().floatValue() != value || !fitsDouble(each))) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private static Kind kindOf(JsonNode value) {

@@ -162,11 +162,24 @@ public final class RowConverter {
         });
   }
 
+  /// Like [#validate(List)], for rows that have been [converted][#convert] to `columns`.
+  public void validate(List<Row> rows, List<NamedColumn> columns) {
+    try {
+      requireValid(rows, columns);
+    } catch (CommandException | DbException _) {
+      validate(rows);
+    }
+  }
+
+  private void requireValid(List<Row> rows, List<NamedColumn> columns) {
+    RowAssembler.validate(schema, columns, rows.size());
+    rows.forEach(this::requireTexts);
+  }
+
   /// Returns the valid rows, and passes the error of each other one to `errors`.
   public List<Row> withoutInvalid(List<Row> rows, Consumer<CommandException> errors) {
     try {
-      RowAssembler.validate(schema, columns(rows), rows.size());
-      rows.forEach(this::requireTexts);
+      requireValid(rows, columns(rows));
       return rows;
     } catch (CommandException | DbException e) {
       if (rows.size() == 1) {
@@ -410,7 +423,7 @@ public final class RowConverter {
               || field.elementType() != DataType.DOUBLE
               || ColumnProfile.fitsDouble(value);
       case FLOAT_VECTOR ->
-          ColumnProfile.fitsFloats(value) || SchemaInference.VECTOR_NAME.matcher(column).matches();
+          SchemaInference.VECTOR_NAME.matcher(column).matches() || ColumnProfile.fitsFloats(value);
       default -> true;
     };
   }

@@ -1,5 +1,6 @@
 package io.elanus.cli.source;
 
+import io.elanus.common.ingest.NumberArray;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -157,6 +158,14 @@ final class Secrets {
     } else if (value.isBinary()) {
       return containsKey(new String(value.binaryValue(), StandardCharsets.ISO_8859_1));
     }
-    return value.valueStream().anyMatch(Secrets::containsKey);
+    // Runs for each component of a vector, so it allocates nothing for a number.
+    if (value.isContainer() && !(value instanceof NumberArray)) {
+      for (JsonNode element : value) {
+        if (containsKey(element)) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 }

@@ -118,6 +118,10 @@ public final class Launcher {
     } else if (SHORT_COMMANDS.contains(command)
         || (command.equals("import") && arguments.contains("--sync"))) {
       options.add("-XX:TieredStopAtLevel=1");
+      if (options.contains("-XX:+UnlockDiagnosticVMOptions")) {
+        // With the profiles of the cache, C1 would compile much that only a server keeps calling.
+        options.add("-XX:-AOTReplayTraining");
+      }
     }
     if (command.equals("import")) {
       options.add("-Delanus.documents=" + installation.directory().resolve("lib/documents"));
