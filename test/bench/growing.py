@@ -151,6 +151,7 @@ def main() -> None:
     parser.add_argument("--partition-key", nargs="?", type=int, const=16, metavar="PARTITIONS",
                         help=f"make the field of {TENANTS} tenants the partition key")
     parser.add_argument("--one-tenant", action="store_true", help="measure once more, with each search filtered by a tenant")
+    parser.add_argument("--keywords", action="store_true", help="search with the keywords of make_sentences.py instead of passages")
     parser.add_argument("--drift", action="store_true", help="insert one topic after another")
     parser.add_argument("--compact", action="store_true", help="measure once more, after `flush` and `compact`")
     parser.add_argument("--warmup", type=int, default=40_000, help="the searches before the first measurement")
@@ -158,7 +159,8 @@ def main() -> None:
     args = parser.parse_args()
     sizes = [min(size, len(args.data.base)) for size in args.sizes]
     base = by_topic(np.array(args.data.base[:sizes[-1]])) if args.drift else args.data.base
-    queries = args.data.queries[:MAX_QUERIES]
+    queries = np.load(args.data.directory / "keywords.npy") if args.keywords else args.data.queries
+    queries = queries[:min(MAX_QUERIES, len(queries) // 2 * 2)]
     with contextlib.ExitStack() as stack:
         targets, loaded = [Target(launcher, index, stack, args, queries) for launcher in args.launcher for index in args.index], 0
         for size in sizes + sizes[-1:] * args.compact:

@@ -4,7 +4,8 @@
     python test/bench/make_sentences.py TEXTS OUT
 
 TEXTS is a directory of text, HTML and gzip files, such as unpacked Debian packages. OUT gets base.npy, queries.npy and
-texts.txt, which has one line per row. The queries are 2,000 passages that are not rows.
+texts.txt, which has one line per row. The queries are 2,000 passages that are not rows. keywords.npy has other queries,
+which are unlike the rows: two of the words of such a passage that have five or more letters.
 
 The default model is WordLlama (256 dimensions), which is fast enough for millions of rows. It needs numpy, wordllama
 and safetensors. `--model minilm` uses the model and the packages of embed_data.py.
@@ -50,6 +51,12 @@ def embed_with_wordllama(texts):
     return vectors
 
 
+def choose_keywords(passages: list[str]) -> list[str]:
+    generator = random.Random(1)
+    long_words = ([word for word in passage.split() if len(word) > 4] for passage in passages)
+    return [" ".join(generator.sample(words, 2)) for words in long_words if len(words) >= 2]
+
+
 def main():
     parser = new_parser(__doc__)
     parser.add_argument("source", type=Path)
@@ -67,6 +74,7 @@ def main():
     vectors = embed(queries + rows)
     args.out.mkdir(parents=True, exist_ok=True)
     np.save(args.out / "queries.npy", vectors[:QUERIES])
+    np.save(args.out / "keywords.npy", embed(choose_keywords(queries)))
     np.save(args.out / "base.npy", vectors[QUERIES:])
     (args.out / "texts.txt").write_text("".join(row + "\n" for row in rows), encoding="utf-8")
     print(f"Wrote {len(rows):,} rows and {len(queries):,} queries to {args.out}")
