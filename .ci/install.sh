@@ -28,7 +28,7 @@ install_debian_packages() {
   command -v mvn >/dev/null || packages+=(maven) # For the projects that are built as their users would, without ./mvnw.
   command -v jq >/dev/null || packages+=(jq)
   command -v promtool >/dev/null || packages+=(prometheus)
-  command -v chromium >/dev/null || packages+=(chromium)
+  command -v chromium-headless-shell >/dev/null || packages+=(chromium-headless-shell)
   if [ ${#packages[@]} != 0 ]; then
     need apt-get "install ${packages[*]} another way"
     [ "$EUID" = 0 ] || sudo="sudo -n"

@@ -119,7 +119,7 @@ def assert_usage_spans_the_roles(launcher):
 def rendered(url: str, directory: Path) -> str:
     """Returns the HTML of a page once Chromium has run its scripts and their requests."""
     as_root = ["--no-sandbox"] if os.geteuid() == 0 else []  # Chromium does not start as root without it.
-    return subprocess.check_output(["chromium", "--headless", *as_root, "--no-proxy-server", "--disable-background-networking",
+    return subprocess.check_output(["chromium-headless-shell", *as_root, "--no-proxy-server", "--disable-background-networking",
                                     f"--user-data-dir={directory}/chromium", "--virtual-time-budget=2000", "--dump-dom", url],
                                    text=True, stderr=subprocess.DEVNULL, timeout=TIMEOUT_SECONDS)
 

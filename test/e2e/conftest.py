@@ -10,7 +10,9 @@ from harness.browser import checked_page
 @pytest.fixture(scope="module")
 def browser() -> Iterator[Browser]:
     with sync_playwright() as playwright:
-        yield playwright.chromium.launch(executable_path=shutil.which("chromium") or pytest.fail("chromium is not on the PATH"))
+        # The full browser would also render its own address bar for each test, which takes as much CPU as the console.
+        shell = shutil.which("chromium-headless-shell") or pytest.fail("chromium-headless-shell is not on the PATH")
+        yield playwright.chromium.launch(executable_path=shell)
 
 
 @pytest.fixture

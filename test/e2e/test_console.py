@@ -1,4 +1,4 @@
-"""Drives the web console in headless Chromium. Requires playwright, pymilvus, and chromium and openssl on the PATH.
+"""Drives the web console in headless Chromium. Requires playwright, pymilvus, and chromium-headless-shell and openssl on the PATH.
 
 Every test with a `page` fails on an error in the browser's console, an alert, or a request to another host. Set $SCREENSHOTS
 to a directory to keep pictures of each view. $MODELS/MiniLM must have the files of the default model, as `.ci/run commands` provides.
