@@ -159,8 +159,7 @@ def main() -> None:
     args = parser.parse_args()
     sizes = [min(size, len(args.data.base)) for size in args.sizes]
     base = by_topic(np.array(args.data.base[:sizes[-1]])) if args.drift else args.data.base
-    queries = np.load(args.data.directory / "keywords.npy") if args.keywords else args.data.queries
-    queries = queries[:min(MAX_QUERIES, len(queries) // 2 * 2)]
+    queries = (np.load(args.data.directory / "keywords.npy") if args.keywords else args.data.queries)[:MAX_QUERIES]
     with contextlib.ExitStack() as stack:
         targets, loaded = [Target(launcher, index, stack, args, queries) for launcher in args.launcher for index in args.index], 0
         for size in sizes + sizes[-1:] * args.compact:
